@@ -113,6 +113,7 @@ testObservers("job", {
           pass: {
             backlog: {
               inTransit: 26,
+              storedSteps: 7,
               waitingForSlot: new Map([
                 ["bash", 30],
                 ["other", 5],
@@ -122,7 +123,7 @@ testObservers("job", {
         },
         ...satisfied,
         resolved,
-        { type: "BACKLOG_SEEN", backlog: 56, inGroup: false },
+        { type: "BACKLOG_SEEN", backlog: 56, storedSteps: 7, inGroup: false },
       ],
       "the steps just fit": [{ plan, bytesLeft: 512 }, ...satisfied, resolved],
       "the steps do not fit": [
