@@ -34,6 +34,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     ".dockerignore",
     "docs/{operations/installation,tasks/install}.md",
   ],
+  "ci-image": [...long("ci-image"), "workflows/github/{builtin,runner}/**", "test/cluster/manifests/toolchains.yml"],
   lifecycle: long("lifecycle"),
   soak: ["test/cluster/long/soak*", "{kube,lib/agent-link}/**"],
 };

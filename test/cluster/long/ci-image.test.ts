@@ -1,18 +1,16 @@
-/** Tests the Runtime of `values-ci.yaml`. Build its image with `npm run cluster:images -- --ci`. */
+/** Builds the CI image, and tests the Runtime of `values-ci.yaml`. */
 import { join } from "node:path";
 import { expect, inject, test } from "vitest";
-import { KrtUser } from "./krt.ts";
-import { installPlatform } from "./platform.ts";
-import { apply, helm, image, kubectl, testNamespace } from "./support.ts";
-import { tokenWith } from "./users.ts";
+import { KrtUser } from "../krt.ts";
+import { installPlatform } from "../platform.ts";
+import { script } from "../setup.ts";
+import { apply, helm, testNamespace } from "../support.ts";
+import { tokenWith } from "../users.ts";
 
 const chart = "charts/kruntimes-runtimes";
 
-test("a job with runs-on: ubuntu-latest builds a program in each language, and cannot use sudo by default", async ({
-  skip,
-}) => {
-  const images = await kubectl(["get", "nodes", "-o", "jsonpath={..images[*].names}"]);
-  skip(!images.includes(image("kruntimes-ci")), "no node has the CI image");
+test("a job with runs-on: ubuntu-latest builds a program in each language, and cannot use sudo by default", async () => {
+  script("build-images.sh", "--ci");
   await installPlatform();
   await using own = await testNamespace("ci-image");
   const resources = { requests: { cpu: "10m", memory: "128Mi", "ephemeral-storage": "1Gi" } };
@@ -23,7 +21,7 @@ test("a job with runs-on: ubuntu-latest builds a program in each language, and c
   const rules = [{ apiGroups: ["kruntimes.io", "logs.kruntimes.io"], resources: ["*"], verbs: ["*"] }];
   await using krt = await KrtUser.make(async () => ({ token: await tokenWith(own.name, "author", rules) }));
 
-  const file = join(import.meta.dirname, "manifests/toolchains.yml");
+  const file = join(import.meta.dirname, "../manifests/toolchains.yml");
   const { code, stdout, stderr } = await krt.run(["workflow", "run", "-n", own.name, "-f", file, "--follow"]);
   expect(code, stdout + stderr).toBe(0);
   const greeters = [...(stdout + stderr).matchAll(/\| hello from (\S+)$/gm)].map(([, name]) => name);
