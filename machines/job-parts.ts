@@ -23,8 +23,8 @@ import { type ChainEvent, chainGuards, hasFailed, type StepsFinished } from "./w
 export type JobEvent =
   | JobTurnEvent
   | QueueEvent
-  /** Started jobs are waiting for the API server, or for a slot in this job's full Runtime. */
-  | ({ type: "BACKLOG_SEEN" } & BacklogFacts)
+  /** Started jobs are waiting for the API server, or for a slot in this job's full Runtime. `backlog` is their number. */
+  | { type: "BACKLOG_SEEN"; backlog: number; inGroup: boolean }
   /** The job's Runtime name and artifacts are known. `steps` lists the step names in order. */
   | { type: "INPUTS_RESOLVED"; steps: readonly string[]; now: number }
   /** Nothing holds the queued job back. */
@@ -74,12 +74,9 @@ export const charts = setup({
     ...chainGuards,
     ...needsGuards,
     ...queueGuards,
-    /**
-     * At least 56 started jobs are waiting instead of executing, and the job has no concurrency group that it would block. The
-     * limit doubles when the status stores 500 steps of finished jobs, so that more steps share each slow write.
-     */
-    backlogIsFull: (_, { backlog, storedSteps, inGroup }: BacklogFacts) =>
-      backlog >= (storedSteps < 500 ? maxBacklog : 2 * maxBacklog) && !inGroup,
+    /** At least 56 started jobs are waiting instead of executing, and the job has no concurrency group that it would block. */
+    backlogIsFull: (_, { backlog, inGroup }: { backlog: number; inGroup: boolean }) =>
+      backlog >= maxBacklog && !inGroup,
     /** A step or an artifact differs from the stored status. */
     stepsChanged: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
       moves.stepsChanged(context.status, event),
@@ -113,14 +110,6 @@ export const charts = setup({
     hasNamesLeft: ({ context }) => hasNamesLeft(context.status),
   },
 });
-
-interface BacklogFacts {
-  /** The number of started jobs that are waiting. */
-  backlog: number;
-  /** The number of steps of finished jobs that each status write repeats. */
-  storedSteps: number;
-  inGroup: boolean;
-}
 
 /** With a smaller backlog, too few steps share a status write. With a larger one, the first jobs finish later. */
 export const maxBacklog = 56;

@@ -46,14 +46,6 @@ test("with short steps, another job starts only when a started job has finished"
   expect(await started()).toBe(maxBacklog + 1);
 });
 
-test("more jobs start at once when the status has become large", async () => {
-  const steps = Array.from({ length: 125 }, (_, n) => ({ name: `step-${n}`, if: "false", run: "true" }));
-  const first = { "runs-on": "bash", steps, strategy: { matrix: { n: [1, 2, 3, 4] } } };
-  await world.run("ci", { first, wide: { ...wide, needs: ["first"] } });
-  await world.plane.elapse(2000);
-  expect((await world.plane.client.of(runs).list({ namespace })).items).toHaveLength(total);
-});
-
 test.each([0, 3600_000])("long steps do not hold back other jobs, with a node's clock %i ms ahead", async (skew) => {
   await world.run("ci", { wide });
   expect(await started()).toBe(maxBacklog);

@@ -7,8 +7,6 @@ import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
 import type { Work } from "#api/work.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
-import { pagesOf } from "#kube/job-details.ts";
 import { isActive } from "#machines/derive.ts";
 import type { Seen } from "./seen.ts";
 
@@ -18,8 +16,6 @@ export const executingAfterMs = 500;
 export interface Backlog {
   /** The jobs whose step is being created, scheduled or recorded. */
   inTransit: number;
-  /** The steps of finished jobs that are stored in the status itself, and not in its pages. */
-  readonly storedSteps: number;
   /** The jobs whose step is waiting for a slot, by Runtime. A Runtime is listed only if steps are waiting on all of its Pods. */
   readonly waitingForSlot: ReadonlyMap<string, number>;
 }
@@ -31,10 +27,9 @@ export function currentRunName({ steps }: Pick<JobStatus | StepStatus, "steps">)
 }
 
 export function* backlogOf(seen: Seen, jobs: Iterable<JobStatus>, now: number): Work<Backlog> {
-  let [inTransit, finishedSteps] = [0, 0];
+  let inTransit = 0;
   const waiting: Run[] = [];
   for (const job of jobs) {
-    if (hasEnded(job.phase)) finishedSteps += job.steps?.length ?? 0;
     const name = isActive(job) ? currentRunName(job) : undefined;
     if (name === undefined) continue;
     yield;
@@ -48,7 +43,7 @@ export function* backlogOf(seen: Seen, jobs: Iterable<JobStatus>, now: number): 
     if (fullPods.size >= (seen.runtimeOf(runtime)?.status?.readyReplicas ?? 0))
       waitingForSlot.set(runtime, runs.length);
   }
-  return { inTransit, waitingForSlot, storedSteps: pagesOf(seen.run.status) ? 0 : finishedSteps };
+  return { inTransit, waitingForSlot };
 }
 
 function isInTransit(seen: Seen, run: Run, now: number): boolean {

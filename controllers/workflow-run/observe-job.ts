@@ -51,10 +51,10 @@ export function stepsSeen(seen: JobSeen, job: JobStatus): StepsSeen {
 export const jobObservers: Observers<typeof jobMachine, StepsSeen> = {
   ...needsObservers,
   ...queueObservers,
-  BACKLOG_SEEN({ backlog: { inTransit, waitingForSlot, storedSteps }, context }) {
+  BACKLOG_SEEN({ backlog: { inTransit, waitingForSlot }, context }) {
     const runtime = waitingForSlot.size > 0 ? runtimeNameOf(context) : undefined;
     const backlog = inTransit + (runtime?.ok ? (waitingForSlot.get(runtime.value) ?? 0) : 0);
-    return backlog > 0 ? { backlog, storedSteps, inGroup: context.membership !== undefined } : undefined;
+    return backlog > 0 ? { backlog, inGroup: context.membership !== undefined } : undefined;
   },
   CANNOT_START: ({ context, budget }) =>
     observeStartError(context, () => missingPart(context) ?? exceededBudget(context, budget)),

@@ -117,7 +117,7 @@ export function jobScenes<S extends WorkflowStage>(
   const suspended = scene("a job of a suspended run", { ...trueIf, isSuspended: true }, run({}, { suspend: true }));
   const backlog = scene(
     "an instance behind 56 started instances",
-    { type: "BACKLOG_SEEN", backlog: 56, storedSteps: 0, inGroup: false },
+    { type: "BACKLOG_SEEN", backlog: 56, inGroup: false },
     run({ strategy: { matrix: { n: Array.from({ length: 57 }, (_, n) => n) } } }),
     "Waiting",
     "build.56",

@@ -95,10 +95,7 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
   },
   GROUP_NOT_HELD: () => ["stays"],
   BACKLOG_SEEN: (_, event) =>
-    number(field(event, "backlog")) >= (number(field(event, "storedSteps")) >= 500 ? 112 : 56) &&
-    !field(event, "inGroup")
-      ? ["stays"]
-      : undefined,
+    number(field(event, "backlog")) >= 56 && !field(event, "inGroup") ? ["stays"] : undefined,
   SLOTS_SEEN(before, event) {
     const { jobs, instances, isSuspended, isAboutToEnd, now } = event as EventOf<"SLOTS_SEEN">;
     const isFull = [jobs, instances].some((each) => each?.limit !== undefined && each.running >= each.limit);

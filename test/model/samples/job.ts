@@ -45,11 +45,9 @@ export const jobSamples: Samples<JobEvent> = {
   ...jobTurnSamples,
   ...queueSamples,
   BACKLOG_SEEN: [
-    { type: "BACKLOG_SEEN", backlog: 55, storedSteps: 0, inGroup: false },
-    { type: "BACKLOG_SEEN", backlog: 56, storedSteps: 499, inGroup: false },
-    { type: "BACKLOG_SEEN", backlog: 111, storedSteps: 500, inGroup: false },
-    { type: "BACKLOG_SEEN", backlog: 112, storedSteps: 500, inGroup: false },
-    { type: "BACKLOG_SEEN", backlog: 56, storedSteps: 0, inGroup: true },
+    { type: "BACKLOG_SEEN", backlog: 55, inGroup: false },
+    { type: "BACKLOG_SEEN", backlog: 56, inGroup: false },
+    { type: "BACKLOG_SEEN", backlog: 56, inGroup: true },
   ],
   STEPS_FINISHED: [
     { type: "STEPS_FINISHED", outputs: { version: "1" }, now: at(20) },

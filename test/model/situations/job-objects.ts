@@ -98,7 +98,7 @@ export function jobSeen(status: JobStatus, objects: Objects): JobSeen {
     stored: status,
     ending: undefined,
     slots,
-    backlog: { inTransit: 0, storedSteps: 0, waitingForSlot: new Map() },
+    backlog: { inTransit: 0, waitingForSlot: new Map() },
     budget,
     ...objects.pass,
   };

@@ -113,7 +113,6 @@ testObservers("job", {
           pass: {
             backlog: {
               inTransit: 26,
-              storedSteps: 7,
               waitingForSlot: new Map([
                 ["bash", 30],
                 ["other", 5],
@@ -123,7 +122,7 @@ testObservers("job", {
         },
         ...satisfied,
         resolved,
-        { type: "BACKLOG_SEEN", backlog: 56, storedSteps: 7, inGroup: false },
+        { type: "BACKLOG_SEEN", backlog: 56, inGroup: false },
       ],
       "the steps just fit": [{ plan, bytesLeft: 512 }, ...satisfied, resolved],
       "the steps do not fit": [
