@@ -8,7 +8,7 @@ import { exitAfterInterrupt } from "./exit.ts";
  * One key press can arrive twice: from the terminal, and from a parent that forwards it, as npm does. The same signal within this
  * time counts once.
  */
-const echoMs = 300;
+export const echoMs = 300;
 
 /** The errors of a stream that has lost its reader: a closed pipe, a closed terminal, and a closed pipe on Windows. */
 const readerGone: ReadonlySet<string | undefined> = new Set(["EPIPE", "EIO", "EOF"]);
@@ -31,14 +31,16 @@ export function watchInterrupts(): Interrupts {
   let gracePeriodMs = defaultGracePeriodMs;
   let reads = 0;
   let count = 0;
-  let last: { readonly why: string; readonly at: number } | undefined;
+  /** The signals that can still have an echo. */
+  const recent = new Set<string>();
   const exit = () => void exitAfterInterrupt(exitCodes.interrupted);
 
   /** @returns false if the signal is a duplicate */
   const interrupt = (why: string): boolean => {
-    const now = performance.now();
-    if (last?.why === why && now - last.at < echoMs) return false;
-    last = { why, at: now };
+    if (recent.has(why)) return false;
+    recent.add(why);
+    // A process that was busy runs its timers before it reads the signals that arrived in the meantime.
+    setTimeout(() => setImmediate(() => recent.delete(why)), echoMs).unref();
     count += 1;
     if (reads > 0 || count > 2 || (count === 2 && onSecond === undefined)) exit();
     else if (count === 2) onSecond?.();

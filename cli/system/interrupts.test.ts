@@ -1,0 +1,34 @@
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { expect, test } from "vitest";
+
+/** Runs a program that watches its interrupts, and returns what it printed. */
+async function outputOf(body: string): Promise<string> {
+  const program = `
+    import { echoMs, watchInterrupts } from ${JSON.stringify(import.meta.resolve("./interrupts.ts"))};
+    const interrupts = watchInterrupts();
+    const press = () => process.kill(process.pid, "SIGINT");
+    const alive = setInterval(() => {}, 1000);
+    interrupts.setGracePeriod(60_000);
+    interrupts.onSecond(() => console.log("second press"));
+    // Signals are handled in the order of their arrival, so this one ends the program after all presses.
+    process.on("SIGUSR2", () => process.exit(0));
+    ${body}
+    press();`;
+  return (await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program])).stdout;
+}
+
+test("the echo of Ctrl-C counts once, even if the process is too busy to handle it in time", async () => {
+  const output = await outputOf(`interrupts.signal.onabort = () => {
+    press();
+    process.kill(process.pid, "SIGUSR2");
+    for (const end = performance.now() + 2 * echoMs; performance.now() < end; );
+  };`);
+  expect(output).toBe("");
+});
+
+test("Ctrl-C counts again after the time for an echo", async () => {
+  const output = await outputOf(`interrupts.onSecond(() => { console.log("second press"); process.exit(0); });
+    interrupts.signal.onabort = () => setInterval(press, 2 * echoMs);`);
+  expect(output).toBe("second press\n");
+});
