@@ -153,15 +153,22 @@ export const ObservedGeneration = () =>
     }),
   );
 
-/** Returns rules that prevent the given spec fields from being changed, added or removed. */
+/**
+ * Returns rules that prevent the given spec fields from being changed, added or removed. The API server copies the schema of the
+ * whole spec for each field access, also in status writes, so the rules use as few accesses as possible.
+ */
 export function immutable(...fields: readonly string[]): CelRule[] {
   return fields.map((field) => ({
-    rule: `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,
+    rule: `has(self.${field}) ? has(oldSelf.${field}) && self.${field} == oldSelf.${field} : !has(oldSelf.${field})`,
     message: `${field} cannot be changed; create a new object instead`,
     fieldPath: `.${field}`,
     reason: "FieldValueForbidden",
   }));
 }
+
+/** Evaluates rules only for a new object. Use it for rules that read only immutable fields, so that status writes skip them. */
+export const onCreation = (rules: readonly CelRule[]): CelRule[] =>
+  rules.map((check) => ({ ...check, rule: `oldSelf.hasValue() || (${check.rule})`, optionalOldSelf: true }));
 
 /** Returns the size limit in the schema of a string, list or map, for code that must respect it. */
 export function boundOf({ maxLength, maxItems, maxProperties }: TSchema): number {

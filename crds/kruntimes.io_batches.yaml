@@ -85,67 +85,67 @@ spec:
               description: Specification of the items, and of the program to run for each item.
               type: object
               x-kubernetes-validations:
-                - rule: has(self.runtime) == has(oldSelf.runtime) && (!has(self.runtime) || self.runtime == oldSelf.runtime)
+                - rule: "has(self.runtime) ? has(oldSelf.runtime) && self.runtime == oldSelf.runtime : !has(oldSelf.runtime)"
                   message: runtime cannot be changed; create a new object instead
                   fieldPath: .runtime
                   reason: FieldValueForbidden
-                - rule: has(self.source) == has(oldSelf.source) && (!has(self.source) || self.source == oldSelf.source)
+                - rule: "has(self.source) ? has(oldSelf.source) && self.source == oldSelf.source : !has(oldSelf.source)"
                   message: source cannot be changed; create a new object instead
                   fieldPath: .source
                   reason: FieldValueForbidden
-                - rule: has(self.entrypoint) == has(oldSelf.entrypoint) && (!has(self.entrypoint) || self.entrypoint == oldSelf.entrypoint)
+                - rule: "has(self.entrypoint) ? has(oldSelf.entrypoint) && self.entrypoint == oldSelf.entrypoint : !has(oldSelf.entrypoint)"
                   message: entrypoint cannot be changed; create a new object instead
                   fieldPath: .entrypoint
                   reason: FieldValueForbidden
-                - rule: has(self.args) == has(oldSelf.args) && (!has(self.args) || self.args == oldSelf.args)
+                - rule: "has(self.args) ? has(oldSelf.args) && self.args == oldSelf.args : !has(oldSelf.args)"
                   message: args cannot be changed; create a new object instead
                   fieldPath: .args
                   reason: FieldValueForbidden
-                - rule: has(self.handler) == has(oldSelf.handler) && (!has(self.handler) || self.handler == oldSelf.handler)
+                - rule: "has(self.handler) ? has(oldSelf.handler) && self.handler == oldSelf.handler : !has(oldSelf.handler)"
                   message: handler cannot be changed; create a new object instead
                   fieldPath: .handler
                   reason: FieldValueForbidden
-                - rule: has(self.itemTimeout) == has(oldSelf.itemTimeout) && (!has(self.itemTimeout) || self.itemTimeout == oldSelf.itemTimeout)
+                - rule: "has(self.itemTimeout) ? has(oldSelf.itemTimeout) && self.itemTimeout == oldSelf.itemTimeout : !has(oldSelf.itemTimeout)"
                   message: itemTimeout cannot be changed; create a new object instead
                   fieldPath: .itemTimeout
                   reason: FieldValueForbidden
-                - rule: has(self.backoffLimitPerIndex) == has(oldSelf.backoffLimitPerIndex) && (!has(self.backoffLimitPerIndex) || self.backoffLimitPerIndex == oldSelf.backoffLimitPerIndex)
+                - rule: "has(self.backoffLimitPerIndex) ? has(oldSelf.backoffLimitPerIndex) && self.backoffLimitPerIndex == oldSelf.backoffLimitPerIndex : !has(oldSelf.backoffLimitPerIndex)"
                   message: backoffLimitPerIndex cannot be changed; create a new object instead
                   fieldPath: .backoffLimitPerIndex
                   reason: FieldValueForbidden
-                - rule: has(self.keepFiles) == has(oldSelf.keepFiles) && (!has(self.keepFiles) || self.keepFiles == oldSelf.keepFiles)
+                - rule: "has(self.keepFiles) ? has(oldSelf.keepFiles) && self.keepFiles == oldSelf.keepFiles : !has(oldSelf.keepFiles)"
                   message: keepFiles cannot be changed; create a new object instead
                   fieldPath: .keepFiles
                   reason: FieldValueForbidden
-                - rule: has(self.items) == has(oldSelf.items) && (!has(self.items) || self.items == oldSelf.items)
+                - rule: "has(self.items) ? has(oldSelf.items) && self.items == oldSelf.items : !has(oldSelf.items)"
                   message: items cannot be changed; create a new object instead
                   fieldPath: .items
                   reason: FieldValueForbidden
-                - rule: has(self.completions) == has(oldSelf.completions) && (!has(self.completions) || self.completions == oldSelf.completions)
+                - rule: "has(self.completions) ? has(oldSelf.completions) && self.completions == oldSelf.completions : !has(oldSelf.completions)"
                   message: completions cannot be changed; create a new object instead
                   fieldPath: .completions
                   reason: FieldValueForbidden
-                - rule: has(self.maxFailedIndexes) == has(oldSelf.maxFailedIndexes) && (!has(self.maxFailedIndexes) || self.maxFailedIndexes == oldSelf.maxFailedIndexes)
+                - rule: "has(self.maxFailedIndexes) ? has(oldSelf.maxFailedIndexes) && self.maxFailedIndexes == oldSelf.maxFailedIndexes : !has(oldSelf.maxFailedIndexes)"
                   message: maxFailedIndexes cannot be changed; create a new object instead
                   fieldPath: .maxFailedIndexes
                   reason: FieldValueForbidden
-                - rule: has(self.combine) == has(oldSelf.combine) && (!has(self.combine) || self.combine == oldSelf.combine)
+                - rule: "has(self.combine) ? has(oldSelf.combine) && self.combine == oldSelf.combine : !has(oldSelf.combine)"
                   message: combine cannot be changed; create a new object instead
                   fieldPath: .combine
                   reason: FieldValueForbidden
-                - rule: has(self.env) == has(oldSelf.env) && (!has(self.env) || self.env == oldSelf.env)
+                - rule: "has(self.env) ? has(oldSelf.env) && self.env == oldSelf.env : !has(oldSelf.env)"
                   message: env cannot be changed; create a new object instead
                   fieldPath: .env
                   reason: FieldValueForbidden
-                - rule: has(self.artifactInputs) == has(oldSelf.artifactInputs) && (!has(self.artifactInputs) || self.artifactInputs == oldSelf.artifactInputs)
+                - rule: "has(self.artifactInputs) ? has(oldSelf.artifactInputs) && self.artifactInputs == oldSelf.artifactInputs : !has(oldSelf.artifactInputs)"
                   message: artifactInputs cannot be changed; create a new object instead
                   fieldPath: .artifactInputs
                   reason: FieldValueForbidden
-                - rule: has(self.resources) == has(oldSelf.resources) && (!has(self.resources) || self.resources == oldSelf.resources)
+                - rule: "has(self.resources) ? has(oldSelf.resources) && self.resources == oldSelf.resources : !has(oldSelf.resources)"
                   message: resources cannot be changed; create a new object instead
                   fieldPath: .resources
                   reason: FieldValueForbidden
-                - rule: has(self.priority) == has(oldSelf.priority) && (!has(self.priority) || self.priority == oldSelf.priority)
+                - rule: "has(self.priority) ? has(oldSelf.priority) && self.priority == oldSelf.priority : !has(oldSelf.priority)"
                   message: priority cannot be changed; create a new object instead
                   fieldPath: .priority
                   reason: FieldValueForbidden

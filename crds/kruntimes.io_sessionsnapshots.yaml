@@ -61,15 +61,15 @@ spec:
               description: Location of the saved files, and how long to keep them.
               type: object
               x-kubernetes-validations:
-                - rule: has(self.runtime) == has(oldSelf.runtime) && (!has(self.runtime) || self.runtime == oldSelf.runtime)
+                - rule: "has(self.runtime) ? has(oldSelf.runtime) && self.runtime == oldSelf.runtime : !has(oldSelf.runtime)"
                   message: runtime cannot be changed; create a new object instead
                   fieldPath: .runtime
                   reason: FieldValueForbidden
-                - rule: has(self.session) == has(oldSelf.session) && (!has(self.session) || self.session == oldSelf.session)
+                - rule: "has(self.session) ? has(oldSelf.session) && self.session == oldSelf.session : !has(oldSelf.session)"
                   message: session cannot be changed; create a new object instead
                   fieldPath: .session
                   reason: FieldValueForbidden
-                - rule: has(self.ref) == has(oldSelf.ref) && (!has(self.ref) || self.ref == oldSelf.ref)
+                - rule: "has(self.ref) ? has(oldSelf.ref) && self.ref == oldSelf.ref : !has(oldSelf.ref)"
                   message: ref cannot be changed; create a new object instead
                   fieldPath: .ref
                   reason: FieldValueForbidden

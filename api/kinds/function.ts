@@ -13,7 +13,7 @@ import {
   Time,
 } from "../schema.ts";
 import { HistoryFields } from "./history.ts";
-import { RunSpec } from "./run.ts";
+import { programRules, RunSpec } from "./run.ts";
 
 export const functionPhases = ["Pending", "Progressing", "Deployed", "Failed", "Terminating"] as const;
 
@@ -30,7 +30,7 @@ const rejectedFields = {
   ttlSecondsAfterFinished: "the controller deletes replicas that have finished; remove the field",
 } as const;
 
-const runRules: readonly CelRule[] = RunSpec["x-kubernetes-validations"];
+const runRules: readonly CelRule[] = [...RunSpec["x-kubernetes-validations"], ...programRules];
 const isAboutRejectedField = ({ fieldPath = "" }: CelRule): boolean => fieldPath.slice(1) in rejectedFields;
 /** A template always requires `mode.function`, so this rule would only add a misleading second error. */
 const requiresFunctionMode = ({ fieldPath }: CelRule): boolean => fieldPath === ".source.inlinePath";

@@ -5,6 +5,7 @@ import { retryableRunFailures } from "../reasons.ts";
 import { runPhases } from "../run-phases.ts";
 import {
   AtomicList,
+  type CelRule,
   Conditions,
   DataKey,
   Duration,
@@ -15,6 +16,7 @@ import {
   MapOf,
   ObjectName,
   ObservedGeneration,
+  onCreation,
   Quantity,
   reasonAndMessage,
   Time,
@@ -195,6 +197,43 @@ export const RetryPolicy = Type.Object(
   { description: "How to retry the Run after a failed attempt." },
 );
 
+/** The valid combinations of `source`, `mode` and `workspace`. */
+export const programRules: readonly CelRule[] = [
+  {
+    rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && (has(self.mode.__function__) || (has(self.mode.task) && has(self.mode.task.chunk))))",
+    message: "inlinePath is only valid for functions",
+    fieldPath: ".source.inlinePath",
+  },
+  {
+    rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
+    message:
+      "a function requires either source.inline with source.inlinePath, or one of source.repoURL, source.archive and source.upload",
+    fieldPath: ".source",
+  },
+  {
+    rule: "!has(self.mode) || !has(self.mode.task) || !has(self.mode.task.entrypoint) || (has(self.source) && (has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
+    message:
+      "entrypoint requires source.repoURL, source.archive or source.upload; omit it for an inline script or a command",
+    fieldPath: ".mode.task.entrypoint",
+  },
+  {
+    rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
+    message:
+      "a task requires a program: source.inline, source.repoURL, source.archive, source.upload, or a command in mode.task.args",
+    fieldPath: ".source",
+  },
+  {
+    rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session)",
+    message: "a session cannot use a workspace",
+    fieldPath: ".workspace",
+  },
+  {
+    rule: "!has(self.source) || !has(self.mode) || !has(self.mode.session) || !has(self.mode.session.snapshot)",
+    message: "a session starts with the files of either source or mode.session.snapshot; remove one of them",
+    fieldPath: ".source",
+  },
+];
+
 export const RunSpec = Type.Object(
   {
     runtime: LabelName("Name of the Runtime that executes the Run."),
@@ -317,43 +356,11 @@ export const RunSpec = Type.Object(
         message: "Drain is only valid for sessions and functions; use Immediate",
         fieldPath: ".termination",
       },
-      {
-        rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && (has(self.mode.__function__) || (has(self.mode.task) && has(self.mode.task.chunk))))",
-        message: "inlinePath is only valid for functions",
-        fieldPath: ".source.inlinePath",
-      },
-      {
-        rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
-        message:
-          "a function requires either source.inline with source.inlinePath, or one of source.repoURL, source.archive and source.upload",
-        fieldPath: ".source",
-      },
-      {
-        rule: "!has(self.mode) || !has(self.mode.task) || !has(self.mode.task.entrypoint) || (has(self.source) && (has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
-        message:
-          "entrypoint requires source.repoURL, source.archive or source.upload; omit it for an inline script or a command",
-        fieldPath: ".mode.task.entrypoint",
-      },
-      {
-        rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
-        message:
-          "a task requires a program: source.inline, source.repoURL, source.archive, source.upload, or a command in mode.task.args",
-        fieldPath: ".source",
-      },
-      {
-        rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session)",
-        message: "a session cannot use a workspace",
-        fieldPath: ".workspace",
-      },
+      ...onCreation(programRules),
       {
         rule: "!has(self.paused) || (has(self.mode) && has(self.mode.session))",
         message: "only a session can be paused",
         fieldPath: ".paused",
-      },
-      {
-        rule: "!has(self.source) || !has(self.mode) || !has(self.mode.session) || !has(self.mode.session.snapshot)",
-        message: "a session starts with the files of either source or mode.session.snapshot; remove one of them",
-        fieldPath: ".source",
       },
     ],
   },

@@ -70,15 +70,15 @@ spec:
               description: Desired state of the workspace, a directory that several Runs share. A workspace does not isolate its users, so they must trust each other.
               type: object
               x-kubernetes-validations:
-                - rule: has(self.runtime) == has(oldSelf.runtime) && (!has(self.runtime) || self.runtime == oldSelf.runtime)
+                - rule: "has(self.runtime) ? has(oldSelf.runtime) && self.runtime == oldSelf.runtime : !has(oldSelf.runtime)"
                   message: runtime cannot be changed; create a new object instead
                   fieldPath: .runtime
                   reason: FieldValueForbidden
-                - rule: has(self.mode) == has(oldSelf.mode) && (!has(self.mode) || self.mode == oldSelf.mode)
+                - rule: "has(self.mode) ? has(oldSelf.mode) && self.mode == oldSelf.mode : !has(oldSelf.mode)"
                   message: mode cannot be changed; create a new object instead
                   fieldPath: .mode
                   reason: FieldValueForbidden
-                - rule: has(self.pod) == has(oldSelf.pod) && (!has(self.pod) || self.pod == oldSelf.pod)
+                - rule: "has(self.pod) ? has(oldSelf.pod) && self.pod == oldSelf.pod : !has(oldSelf.pod)"
                   message: pod cannot be changed; create a new object instead
                   fieldPath: .pod
                   reason: FieldValueForbidden

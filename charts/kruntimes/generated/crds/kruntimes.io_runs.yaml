@@ -85,51 +85,51 @@ spec:
               description: Specification of what to execute, on which Runtime, and how to retry it.
               type: object
               x-kubernetes-validations:
-                - rule: has(self.runtime) == has(oldSelf.runtime) && (!has(self.runtime) || self.runtime == oldSelf.runtime)
+                - rule: "has(self.runtime) ? has(oldSelf.runtime) && self.runtime == oldSelf.runtime : !has(oldSelf.runtime)"
                   message: runtime cannot be changed; create a new object instead
                   fieldPath: .runtime
                   reason: FieldValueForbidden
-                - rule: has(self.source) == has(oldSelf.source) && (!has(self.source) || self.source == oldSelf.source)
+                - rule: "has(self.source) ? has(oldSelf.source) && self.source == oldSelf.source : !has(oldSelf.source)"
                   message: source cannot be changed; create a new object instead
                   fieldPath: .source
                   reason: FieldValueForbidden
-                - rule: has(self.mode) == has(oldSelf.mode) && (!has(self.mode) || self.mode == oldSelf.mode)
+                - rule: "has(self.mode) ? has(oldSelf.mode) && self.mode == oldSelf.mode : !has(oldSelf.mode)"
                   message: mode cannot be changed; create a new object instead
                   fieldPath: .mode
                   reason: FieldValueForbidden
-                - rule: has(self.workspace) == has(oldSelf.workspace) && (!has(self.workspace) || self.workspace == oldSelf.workspace)
+                - rule: "has(self.workspace) ? has(oldSelf.workspace) && self.workspace == oldSelf.workspace : !has(oldSelf.workspace)"
                   message: workspace cannot be changed; create a new object instead
                   fieldPath: .workspace
                   reason: FieldValueForbidden
-                - rule: has(self.artifactInputs) == has(oldSelf.artifactInputs) && (!has(self.artifactInputs) || self.artifactInputs == oldSelf.artifactInputs)
+                - rule: "has(self.artifactInputs) ? has(oldSelf.artifactInputs) && self.artifactInputs == oldSelf.artifactInputs : !has(oldSelf.artifactInputs)"
                   message: artifactInputs cannot be changed; create a new object instead
                   fieldPath: .artifactInputs
                   reason: FieldValueForbidden
-                - rule: has(self.affinity) == has(oldSelf.affinity) && (!has(self.affinity) || self.affinity == oldSelf.affinity)
+                - rule: "has(self.affinity) ? has(oldSelf.affinity) && self.affinity == oldSelf.affinity : !has(oldSelf.affinity)"
                   message: affinity cannot be changed; create a new object instead
                   fieldPath: .affinity
                   reason: FieldValueForbidden
-                - rule: has(self.resources) == has(oldSelf.resources) && (!has(self.resources) || self.resources == oldSelf.resources)
+                - rule: "has(self.resources) ? has(oldSelf.resources) && self.resources == oldSelf.resources : !has(oldSelf.resources)"
                   message: resources cannot be changed; create a new object instead
                   fieldPath: .resources
                   reason: FieldValueForbidden
-                - rule: has(self.isolation) == has(oldSelf.isolation) && (!has(self.isolation) || self.isolation == oldSelf.isolation)
+                - rule: "has(self.isolation) ? has(oldSelf.isolation) && self.isolation == oldSelf.isolation : !has(oldSelf.isolation)"
                   message: isolation cannot be changed; create a new object instead
                   fieldPath: .isolation
                   reason: FieldValueForbidden
-                - rule: has(self.priority) == has(oldSelf.priority) && (!has(self.priority) || self.priority == oldSelf.priority)
+                - rule: "has(self.priority) ? has(oldSelf.priority) && self.priority == oldSelf.priority : !has(oldSelf.priority)"
                   message: priority cannot be changed; create a new object instead
                   fieldPath: .priority
                   reason: FieldValueForbidden
-                - rule: has(self.env) == has(oldSelf.env) && (!has(self.env) || self.env == oldSelf.env)
+                - rule: "has(self.env) ? has(oldSelf.env) && self.env == oldSelf.env : !has(oldSelf.env)"
                   message: env cannot be changed; create a new object instead
                   fieldPath: .env
                   reason: FieldValueForbidden
-                - rule: has(self.retryPolicy) == has(oldSelf.retryPolicy) && (!has(self.retryPolicy) || self.retryPolicy == oldSelf.retryPolicy)
+                - rule: "has(self.retryPolicy) ? has(oldSelf.retryPolicy) && self.retryPolicy == oldSelf.retryPolicy : !has(oldSelf.retryPolicy)"
                   message: retryPolicy cannot be changed; create a new object instead
                   fieldPath: .retryPolicy
                   reason: FieldValueForbidden
-                - rule: (has(self.mode) && has(self.mode.session)) || (has(self.timeout) == has(oldSelf.timeout) && (!has(self.timeout) || self.timeout == oldSelf.timeout))
+                - rule: "(has(self.mode) && has(self.mode.session)) || (has(self.timeout) ? has(oldSelf.timeout) && self.timeout == oldSelf.timeout : !has(oldSelf.timeout))"
                   message: timeout cannot be changed; create a new object instead
                   fieldPath: .timeout
                   reason: FieldValueForbidden
@@ -139,27 +139,33 @@ spec:
                 - rule: "!has(self.termination) || self.termination.mode != 'Drain' || (has(self.mode) && !has(self.mode.task))"
                   message: Drain is only valid for sessions and functions; use Immediate
                   fieldPath: .termination
-                - rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && (has(self.mode.__function__) || (has(self.mode.task) && has(self.mode.task.chunk))))"
+                - rule: oldSelf.hasValue() || (!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && (has(self.mode.__function__) || (has(self.mode.task) && has(self.mode.task.chunk)))))
                   message: inlinePath is only valid for functions
                   fieldPath: .source.inlinePath
-                - rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))"
+                  optionalOldSelf: true
+                - rule: oldSelf.hasValue() || (!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload))))
                   message: a function requires either source.inline with source.inlinePath, or one of source.repoURL, source.archive and source.upload
                   fieldPath: .source
-                - rule: "!has(self.mode) || !has(self.mode.task) || !has(self.mode.task.entrypoint) || (has(self.source) && (has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))"
+                  optionalOldSelf: true
+                - rule: oldSelf.hasValue() || (!has(self.mode) || !has(self.mode.task) || !has(self.mode.task.entrypoint) || (has(self.source) && (has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload))))
                   message: entrypoint requires source.repoURL, source.archive or source.upload; omit it for an inline script or a command
                   fieldPath: .mode.task.entrypoint
-                - rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))"
+                  optionalOldSelf: true
+                - rule: oldSelf.hasValue() || (!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload))))
                   message: "a task requires a program: source.inline, source.repoURL, source.archive, source.upload, or a command in mode.task.args"
                   fieldPath: .source
-                - rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session)"
+                  optionalOldSelf: true
+                - rule: oldSelf.hasValue() || (!has(self.workspace) || !has(self.mode) || !has(self.mode.session))
                   message: a session cannot use a workspace
                   fieldPath: .workspace
+                  optionalOldSelf: true
+                - rule: oldSelf.hasValue() || (!has(self.source) || !has(self.mode) || !has(self.mode.session) || !has(self.mode.session.snapshot))
+                  message: a session starts with the files of either source or mode.session.snapshot; remove one of them
+                  fieldPath: .source
+                  optionalOldSelf: true
                 - rule: "!has(self.paused) || (has(self.mode) && has(self.mode.session))"
                   message: only a session can be paused
                   fieldPath: .paused
-                - rule: "!has(self.source) || !has(self.mode) || !has(self.mode.session) || !has(self.mode.session.snapshot)"
-                  message: a session starts with the files of either source or mode.session.snapshot; remove one of them
-                  fieldPath: .source
               required:
                 - runtime
               properties:

@@ -81,23 +81,23 @@ spec:
                 - rule: "!has(self.retry) || self.action == 'Retry'"
                   message: retry is only valid when action is Retry
                   fieldPath: .retry
-                - rule: has(self.workflowRef) == has(oldSelf.workflowRef) && (!has(self.workflowRef) || self.workflowRef == oldSelf.workflowRef)
+                - rule: "has(self.workflowRef) ? has(oldSelf.workflowRef) && self.workflowRef == oldSelf.workflowRef : !has(oldSelf.workflowRef)"
                   message: workflowRef cannot be changed; create a new object instead
                   fieldPath: .workflowRef
                   reason: FieldValueForbidden
-                - rule: has(self.action) == has(oldSelf.action) && (!has(self.action) || self.action == oldSelf.action)
+                - rule: "has(self.action) ? has(oldSelf.action) && self.action == oldSelf.action : !has(oldSelf.action)"
                   message: action cannot be changed; create a new object instead
                   fieldPath: .action
                   reason: FieldValueForbidden
-                - rule: has(self.resume) == has(oldSelf.resume) && (!has(self.resume) || self.resume == oldSelf.resume)
+                - rule: "has(self.resume) ? has(oldSelf.resume) && self.resume == oldSelf.resume : !has(oldSelf.resume)"
                   message: resume cannot be changed; create a new object instead
                   fieldPath: .resume
                   reason: FieldValueForbidden
-                - rule: has(self.stop) == has(oldSelf.stop) && (!has(self.stop) || self.stop == oldSelf.stop)
+                - rule: "has(self.stop) ? has(oldSelf.stop) && self.stop == oldSelf.stop : !has(oldSelf.stop)"
                   message: stop cannot be changed; create a new object instead
                   fieldPath: .stop
                   reason: FieldValueForbidden
-                - rule: has(self.retry) == has(oldSelf.retry) && (!has(self.retry) || self.retry == oldSelf.retry)
+                - rule: "has(self.retry) ? has(oldSelf.retry) && self.retry == oldSelf.retry : !has(oldSelf.retry)"
                   message: retry cannot be changed; create a new object instead
                   fieldPath: .retry
                   reason: FieldValueForbidden

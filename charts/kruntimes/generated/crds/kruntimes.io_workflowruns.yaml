@@ -93,27 +93,27 @@ spec:
                 - rule: "!has(self.inputs) || has(self.workflowRef)"
                   message: inputs requires workflowRef
                   fieldPath: .inputs
-                - rule: has(self.workflowRef) == has(oldSelf.workflowRef) && (!has(self.workflowRef) || self.workflowRef == oldSelf.workflowRef)
+                - rule: "has(self.workflowRef) ? has(oldSelf.workflowRef) && self.workflowRef == oldSelf.workflowRef : !has(oldSelf.workflowRef)"
                   message: workflowRef cannot be changed; create a new object instead
                   fieldPath: .workflowRef
                   reason: FieldValueForbidden
-                - rule: has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || self.inputs == oldSelf.inputs)
+                - rule: "has(self.inputs) ? has(oldSelf.inputs) && self.inputs == oldSelf.inputs : !has(oldSelf.inputs)"
                   message: inputs cannot be changed; create a new object instead
                   fieldPath: .inputs
                   reason: FieldValueForbidden
-                - rule: has(self.github) == has(oldSelf.github) && (!has(self.github) || self.github == oldSelf.github)
+                - rule: "has(self.github) ? has(oldSelf.github) && self.github == oldSelf.github : !has(oldSelf.github)"
                   message: github cannot be changed; create a new object instead
                   fieldPath: .github
                   reason: FieldValueForbidden
-                - rule: has(self.caller) == has(oldSelf.caller) && (!has(self.caller) || self.caller == oldSelf.caller)
+                - rule: "has(self.caller) ? has(oldSelf.caller) && self.caller == oldSelf.caller : !has(oldSelf.caller)"
                   message: caller cannot be changed; create a new object instead
                   fieldPath: .caller
                   reason: FieldValueForbidden
-                - rule: has(self.parallelism) == has(oldSelf.parallelism) && (!has(self.parallelism) || self.parallelism == oldSelf.parallelism)
+                - rule: "has(self.parallelism) ? has(oldSelf.parallelism) && self.parallelism == oldSelf.parallelism : !has(oldSelf.parallelism)"
                   message: parallelism cannot be changed; create a new object instead
                   fieldPath: .parallelism
                   reason: FieldValueForbidden
-                - rule: has(self.timeout) == has(oldSelf.timeout) && (!has(self.timeout) || self.timeout == oldSelf.timeout)
+                - rule: "has(self.timeout) ? has(oldSelf.timeout) && self.timeout == oldSelf.timeout : !has(oldSelf.timeout)"
                   message: timeout cannot be changed; create a new object instead
                   fieldPath: .timeout
                   reason: FieldValueForbidden
