@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { workflowRuns } from "#api/resources.ts";
+import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { liveLookups } from "./lookups.ts";
 
@@ -12,6 +12,21 @@ test("a WorkflowRun is found as soon as it exists, and is forgotten half a secon
   const { metadata } = await plane.create(workflowRuns, { metadata: { name: "ci", namespace: "default" }, spec });
   expect([await uid(), await uid("other")]).toEqual([metadata.uid, undefined]);
   await plane.client.of(workflowRuns).delete(metadata);
+  expect(await uid()).toBe(metadata.uid);
+  await plane.elapse(500);
+  expect(await uid()).toBeUndefined();
+  plane.stop();
+});
+
+test("a workspace is found as soon as it exists, and is forgotten half a second after its deletion", async () => {
+  const plane = new ControlPlane();
+  const { recentWorkspace } = liveLookups(() => plane.client, plane.clock);
+  const uid = async () => (await recentWorkspace("default", "build"))?.metadata.uid;
+  expect(await uid()).toBeUndefined();
+  const workspace = { metadata: { name: "build", namespace: "default" }, spec: { runtime: "bash" } };
+  const { metadata } = await plane.create(persistentWorkspaces, workspace);
+  expect(await uid()).toBe(metadata.uid);
+  await plane.client.of(persistentWorkspaces).delete(metadata);
   expect(await uid()).toBe(metadata.uid);
   await plane.elapse(500);
   expect(await uid()).toBeUndefined();

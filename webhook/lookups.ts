@@ -45,10 +45,10 @@ export interface Lookups {
   snapshot(namespace: string, name: string): Promise<ControllerRevision | undefined>;
   /**
    * Reads from the API server's cache instead of its storage. The result may be slightly stale, so a missing object may just not
-   * be cached yet.
+   * be cached yet. Results are reused briefly.
    */
   recentWorkspace(namespace: string, name: string): Promise<PersistentWorkspace | undefined>;
-  /** Also reads from the API server's cache, and omits the spec and status, which may be large. Results are reused briefly. */
+  /** Like `recentWorkspace`, but omits the spec and status, which may be large. */
   recentWorkflowRun(namespace: string, name: string): Promise<KubeObject | undefined>;
   /** Runs long work in slices, so that other requests are not blocked. */
   inSlices<T>(work: Work<T>): Promise<T>;
@@ -72,11 +72,13 @@ const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=
 /** The resource version that an API server serves from its cache. See the semantics of `get` in Kubernetes API concepts. */
 const remembered = { resourceVersion: "0" };
 
-/** The steps that start within this time share one read of their WorkflowRun. The workspace is still read for every step. */
+/** The steps that start within this time share one read of their WorkflowRun, and one read of their workspace. */
 const reuseMs = 500;
 
-function reusing(read: Lookups["recentWorkflowRun"], clock: Clock): Lookups["recentWorkflowRun"] {
-  const known = new BoundedMap<string, { readonly object: KubeObject; readonly at: number }>(32);
+type Read<T> = (namespace: string, name: string) => Promise<T | undefined>;
+
+function reusing<T>(read: Read<T>, clock: Clock): Read<T> {
+  const known = new BoundedMap<string, { readonly object: T; readonly at: number }>(32);
   return async (namespace, name) => {
     const [key, at] = [`${namespace}/${name}`, clock.monotonic()];
     const last = known.get(key);
@@ -105,7 +107,7 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     workflow: read(workflows),
     action: read(actions),
     snapshot: read(controllerRevisions),
-    recentWorkspace: read(persistentWorkspaces, { query: remembered }),
+    recentWorkspace: reusing(read(persistentWorkspaces, { query: remembered }), clock),
     recentWorkflowRun: reusing(read<KubeObject>(workflowRuns, { query: remembered, accept: metadataOnly }), clock),
     inSlices: (work) => inSlices(work, clock),
     mayStart: (requester, namespace, resource = "workflowruns") =>
