@@ -51,6 +51,8 @@ class ShallowParser extends Parser {
  * @throws YamlNestingError above 512 levels of nesting, or 512 stray tokens (the parser creates an error for each)
  */
 export function checkYamlNesting(text: string): void {
+  // Only punctuation and spaces separate tokens. A small file, such as a kubeconfig, has too few to reach either limit.
+  if (text.split(/[^\w+/=]/, maxNesting / 2).length < maxNesting / 2) return;
   for (const _ of new ShallowParser().parse(text)) {
     // The parsed result is not needed.
   }
