@@ -1,5 +1,5 @@
 import { stringify } from "yaml";
-import { customResourceDefinition } from "#api/crd/crd.ts";
+import { type CustomResourceDefinition, customResourceDefinition } from "#api/crd/crd.ts";
 import { kinds } from "#api/crd/kinds.ts";
 import { group } from "#api/labels.ts";
 import type { CelRule } from "#api/schema.ts";
@@ -12,11 +12,27 @@ export const renderCrds = (): Map<string, string> => render("crds", {});
 export const renderChartCrds = (): Map<string, string> =>
   render("charts/kruntimes/generated/crds", { "helm.sh/resource-policy": "keep" });
 
+/**
+ * Kubernetes validates and prunes every listed step in every status write, which is three quarters of the cost of a large write.
+ * Only the controller writes steps. The local API server keeps the schema, so the tests still check what the controller writes.
+ */
+function omitStepSchema({ spec }: CustomResourceDefinition): void {
+  const job =
+    spec.versions[0].schema.openAPIV3Schema.properties?.status?.properties?.jobs?.additionalProperties?.properties;
+  if (job?.steps === undefined) throw new Error("the schema of a WorkflowRun has no status.jobs.*.steps");
+  const fields = Object.keys(job.steps.items?.properties ?? {}).join(", ");
+  job.steps = {
+    description: `${job.steps.description} Each item of the list can have these fields, which docs/reference/workflow-run.md describes: ${fields}.`,
+    "x-kubernetes-preserve-unknown-fields": true,
+  };
+}
+
 function render(folder: string, annotations: Readonly<Record<string, string>>): Map<string, string> {
   const files = new Map<string, string>();
   const rules: Readonly<Record<string, CelRule>> = statusRules();
   for (const [kind, entry] of Object.entries(kinds)) {
     const plain = customResourceDefinition(entry, rules[kind]);
+    if (kind === "WorkflowRun") omitStepSchema(plain);
     const crd =
       Object.keys(annotations).length === 0 ? plain : { ...plain, metadata: { ...plain.metadata, annotations } };
     // kubectl reads YAML 1.1, where a bare `on` or `n` is a boolean. Long lines are not wrapped, to keep diffs small.

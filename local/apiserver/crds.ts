@@ -4,7 +4,10 @@ import type { CelRule } from "#api/schema.ts";
 import type { CustomResourceDefinition } from "#apiserver/index.ts";
 import { statusRules } from "#machines/status-rules.ts";
 
-/** Builds the definitions in `crds/` from the same sources, because reading the files would take five times as long. */
+/**
+ * Builds the definitions in `crds/` from the same sources, because reading the files would take five times as long. Unlike the
+ * files, these definitions have a schema for the status of steps.
+ */
 export function platformCrds(): CustomResourceDefinition[] {
   const rules: Readonly<Record<string, CelRule>> = statusRules();
   return Object.entries(kinds).map(

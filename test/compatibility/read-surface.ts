@@ -3,6 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { parse } from "yaml";
+import { JobStatus } from "#api/kinds/workflow-run.ts";
 import { createProgram } from "#cli/program.ts";
 import { fakeEnvironment } from "#cli/testing/fake-environment.ts";
 import { groups } from "#extension-api/groups.ts";
@@ -107,6 +108,8 @@ function aggregatedElements(): Element[] {
 export async function readSurface(): Promise<Element[]> {
   const elements = [
     ...manifestElements("."),
+    // The CRD leaves the status of steps open, which would hide the removal of a field.
+    ...schemaElements("WorkflowRun status jobs * steps", JobStatus.properties.steps),
     ...["typescript", "python"].flatMap((sdk) => sdkElements(readFileSync(`docs/reference/${sdk}-sdk.md`, "utf8"))),
     ...commandElements(
       "krt",

@@ -21,7 +21,7 @@ import { StatusError } from "#kube/transport.ts";
 import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { transitionTable } from "#machines/lib/transition-rules.ts";
-import { memberCases, noStatuses } from "./write-cases.ts";
+import { memberCases, noStatuses, stepCases } from "./write-cases.ts";
 
 const namespace = "default";
 const jobs = { build: { "runs-on": "bash", steps: [{ name: "test", run: "true" }] } };
@@ -169,9 +169,12 @@ group.each(kinds)("$chart", (kind) => {
   });
 });
 
-test.each(Object.entries(memberCases))("members of a workflow: %s", async (_, { status, code }) => {
-  store(workflow, { phase: "Running" });
-  const api = client.of(workflowRuns as unknown as ResourceType<Subject>);
-  const write = api.update({ ...(await api.get(ref)), status: { phase: "Running", ...status } } as Subject, "status");
-  expect(await answer(write)).toBe(code);
-});
+test.each(Object.entries({ ...memberCases, ...stepCases }))(
+  "members of a workflow: %s",
+  async (_, { status, code }) => {
+    store(workflow, { phase: "Running" });
+    const api = client.of(workflowRuns as unknown as ResourceType<Subject>);
+    const write = api.update({ ...(await api.get(ref)), status: { phase: "Running", ...status } } as Subject, "status");
+    expect(await answer(write)).toBe(code);
+  },
+);
