@@ -5,6 +5,7 @@
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { renderChartCrds, renderCrds } from "./generate-crds.ts";
+import { renderPlots } from "./generate-plots.ts";
 import { renderPolicies } from "./generate-policies.ts";
 import { generatedProtoFiles } from "./generate-proto.ts";
 import { renderPythonClient } from "./generate-python-client.ts";
@@ -29,6 +30,7 @@ const generators: readonly Generator[] = [
   { render: renderPolicies, folders: ["charts/kruntimes/generated/policies"] },
   { render: renderReference, folders: ["docs/reference"] },
   { render: renderStatecharts, folders: ["docs/statecharts"] },
+  { render: renderPlots, folders: ["docs/operations/plots"] },
   { render: generatedProtoFiles, folders: ["runtime/proto/gen"] },
   { render: renderPythonClient, folders: [] },
   { render: renderPythonModels, folders: [] },
