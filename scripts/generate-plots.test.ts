@@ -9,7 +9,7 @@ const page = `# Performance
 | --- | --- | --- |
 | A step with \`a < b\` | 100 to 200 ms | 1,000 to 2,000 ms with a Pod |
 | Steps per second | 20 to 22 | 30 |
-| A workflow | 500 ms | One write |
+| A workflow | 500 ms, and 3 writes | |
 
 ## Other
 
@@ -25,6 +25,7 @@ test("the figures in the plot's unit are drawn to scale, each with its range and
   expect(widths).toEqual([40, 20, 400, 200, 100, 100]);
   expect(svg).toContain(">A step with a &lt; b<");
   expect(svg).toContain(">1,000 to 2,000 ms with a Pod<");
+  expect(svg).toContain(">500 ms<");
   expect(svg).not.toContain("Steps per second");
 });
 

@@ -29,7 +29,12 @@ const plots: readonly Plot[] = [
   { heading: "Artifacts", ...share, columns: ["Against the baseline"] },
   { heading: "Sessions", ...time, columns: both },
   { heading: "Batches", ...share, columns: ["Against the baseline"] },
-  { heading: "Steps of GitHub workflows", ...time, columns: ["Added time, p50"] },
+  {
+    heading: "Steps of GitHub workflows",
+    title: "Added time (shorter is better)",
+    unit: "ms",
+    columns: ["Added time, p50"],
+  },
   { heading: "krt", ...time, columns: both },
 ];
 
@@ -46,7 +51,12 @@ const maxBarWidth = 400;
 function tableUnder(page: string, heading: string): string[][] {
   const section = page.split(/^#+ /m).find((text) => text.startsWith(`${heading}\n`)) ?? "";
   const lines = /^(\|.*\n)+/m.exec(section)?.[0].trim().split("\n") ?? [];
-  return lines.map((line) => line.slice(2, -2).split(" | "));
+  return lines.map((line) =>
+    line
+      .slice(1, -1)
+      .split("|")
+      .map((cell) => cell.trim()),
+  );
 }
 
 function rangeOf(cell: string, unit: string): { min: number; max: number } | undefined {
@@ -63,7 +73,8 @@ export function drawPlot(page: string, { heading, title, unit, columns }: Plot):
   const [head = [], , ...table] = tableUnder(page, heading);
   const rows = table.flatMap((cells) => {
     const bars = series.slice(0, columns.length).flatMap(({ color }, index) => {
-      const text = cells[head.indexOf(columns[index] ?? "")] ?? "";
+      // A cell can continue with a second comparison, which the bar does not show.
+      const text = cells[head.indexOf(columns[index] ?? "")]?.replace(/, and .*/, "") ?? "";
       const range = rangeOf(text, unit);
       return range === undefined ? [] : [{ ...range, color, text }];
     });
