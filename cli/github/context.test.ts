@@ -72,3 +72,16 @@ test.each(["https://git.example.com/a/b.git", "git@git.example.com:a/b", "ssh://
     });
   },
 );
+
+test.each([
+  ["git://git.example.com:9418/a/b.git", "a/b"],
+  ["ssh://ann@git.example.com/a/b", "a/b"],
+  ["git+ssh://git.example.com/a/b.git/", "a/b"],
+  ["org-1@git.example.com:a/b.git", "a/b"],
+  ["work:a/b", "a/b"],
+  ["/srv/a/b.git", "local/src"],
+  ["C:/a/b.git", "local/src"],
+  ["file:///srv/a/b.git", "local/src"],
+])("the remote %s, which names no web server, is the repository %s", (origin, fullName) => {
+  expect(hostingOf({ directory: "/src", origin })).toMatchObject({ server: "https://github.com", fullName });
+});

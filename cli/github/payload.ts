@@ -9,14 +9,18 @@ export const actor = "krt";
 export interface Hosting {
   readonly server: string;
   readonly api: string;
-  /** `OWNER/NAME`, or `local/DIRECTORY` if the repository has no remote. */
+  /** `OWNER/NAME`, or `local/DIRECTORY` if the repository has no remote on a server. */
   readonly fullName: string;
   readonly owner: string;
 }
 
+/** Matches a remote such as `git://HOST/PATH` or `USER@HOST:PATH`, but not a directory. Its host may not be a web server. */
+const otherRemote = /^(?:(?!file:)[a-z+]+:\/\/[^/]+\/|[^/:]{2,}:(?!\/\/)\/?)(.+?)(?:\.git)?\/?$/;
+
 export function hostingOf({ origin = "", directory }: Repository): Hosting {
   const url = origin.replace(/^(?:ssh:\/\/git@([^:/]+)(?::\d+)?\/|git@([^:]+):)/, "https://$1$2/");
-  const [, server = "https://github.com", fullName = `local/${directory.replace(/^.*\//, "")}`] =
+  const fallback = otherRemote.exec(origin)?.[1] ?? `local/${directory.replace(/^.*\//, "")}`;
+  const [, server = "https://github.com", fullName = fallback] =
     /^(https?:\/\/[^/]+)\/(.+?)(?:\.git)?\/?$/.exec(url) ?? [];
   const api = server === "https://github.com" ? "https://api.github.com" : `${server}/api/v3`;
   return { server, api, fullName, owner: fullName.replace(/\/.*/, "") };
