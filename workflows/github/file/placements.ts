@@ -17,6 +17,9 @@ export interface KnownPlacements {
   readonly warnings: readonly Problem[];
 }
 
+const localAdvice = (image: unknown): string =>
+  `Check that the job works on this machine.${image ? " On a cluster, a job with --isolated runs in its image." : ""}`;
+
 /** Predicts where a job runs, with the same code that the controller uses. */
 export function knownPlacements(job: GithubJob, path: string, settings: GithubSettings): KnownPlacements {
   const image = isObject(job.container) ? job.container.image : job.container;
@@ -43,7 +46,7 @@ export function knownPlacements(job: GithubJob, path: string, settings: GithubSe
           ),
         ]
       : [
-          ...differences.map((message) => warning(at, message, "Check that the job works on this machine.")),
+          ...differences.map((message) => warning(at, message, localAdvice(image))),
           ...(isObject(job["runs-on"]) ? [] : labelWarnings(labels, at, settings)),
         ],
   );

@@ -140,7 +140,11 @@ async function fetchCommit(checkout: Checkout, target: Target): Promise<string> 
       ...flags,
       ...remote,
       ...refspecs,
-    ]);
+    ]).catch((error: unknown) => {
+      if (!(error instanceof StepError) || tree !== undefined || !isCommitId(target.revision)) throw error;
+      const advice = `Check that you have pushed the commit ${target.revision} to ${withoutCredentials(options.source)}.`;
+      throw new StepError(`${error.message}\n${advice}`, { cause: error });
+    });
   const tags = "+refs/tags/*:refs/tags/*";
   if (depth > 0) {
     await fetch(tree?.filter ? [] : [`--depth=${depth}`], target.revision, ...(options.fetchTags ? [tags] : []));

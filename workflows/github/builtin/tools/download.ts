@@ -63,7 +63,8 @@ export async function download(
     context.signal.throwIfAborted();
     const { message, cause } = error as Error;
     const reason = (cause instanceof Error && cause.message) || message;
-    throw new UnavailableError(`could not download ${url.origin}${url.pathname} (${reason})`);
+    const advice = "Check that the job can reach the registry or a mirror. For a private CA, set SSL_CERT_FILE.";
+    throw new UnavailableError(`could not download ${url.origin}${url.pathname} (${reason})`, advice);
   } finally {
     await dispatcher?.destroy();
   }

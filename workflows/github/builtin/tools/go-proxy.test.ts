@@ -105,3 +105,10 @@ test("nothing is installed without a checksum database", async () => {
   const job = registry.job(machine, { ...env, GOSUMDB: "off" });
   await expect(job.uses(setupGo, { "go-version": "1.2" })).rejects.toThrow("GOSUMDB is off");
 });
+
+test("the advice for a missing version depends on the cause", async () => {
+  const { registry, env } = await goProxy(["1.2.9"]);
+  const setup = (GOPROXY: string) => registry.job(machine, { ...env, GOPROXY }).uses(setupGo, { "go-version": "1.99" });
+  await expect(setup(env.GOPROXY)).rejects.toThrow("Check the version in the workflow");
+  await expect(setup(`${registry.url}/empty`)).rejects.toThrow("Check that the job can reach the registry");
+});

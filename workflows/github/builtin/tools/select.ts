@@ -67,13 +67,14 @@ export async function selectTool<T extends Installation>(context: BuiltInContext
   const match = requested === "" ? installed[0] : newestFirst(installed).find(accepts);
   if (match !== undefined && request.resolve === undefined) return use(match);
   let reason = "it is not installed";
+  let { advice = "Install it, or use a Runtime whose image has it." } = request;
   try {
     if (request.releases !== undefined) return use(await install(await request.releases(), range, request, match));
   } catch (error) {
     if (!(error instanceof UnavailableError)) throw error;
     reason = error.message;
+    advice = error.advice ?? advice;
   }
-  const { advice = "Install it, or use a Runtime whose image has it." } = request;
   const problem = `${`${name} ${requested}`.trim()} is not available: ${reason}.`;
   const substitute = match ?? installed[0];
   if (substitute === undefined) throw new StepError(`${problem} ${advice}`);
@@ -94,7 +95,10 @@ function install<T extends Installation>(
     ({ version, tags, matches }) => matches ?? (tags?.includes(range) || satisfies(version, range)),
   );
   const release = matching.at(resolve === "lowest" ? -1 : 0);
-  if (release === undefined) throw new UnavailableError("the package registry has no such version for this platform");
+  if (release === undefined) {
+    const advice = "Check the version in the workflow, or use a Runtime whose image has it.";
+    throw new UnavailableError("the package registry has no such version for this platform", advice);
+  }
   if (resolve === "highest" && match !== undefined && semver.gt(match.version, release.version)) return match;
   return installed.find((one) => one.version === release.version && (accepts?.(one) ?? true)) ?? release.install();
 }
