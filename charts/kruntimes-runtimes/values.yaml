@@ -150,6 +150,10 @@ runtimes:
       allow: []
     # Environment variables for the container that executes Runs.
     env: []
+    # Additional volumes for the Pods, such as a ConfigMap with CA certificates.
+    volumes: []
+    # Where the container that executes Runs mounts those volumes.
+    volumeMounts: []
     # Additional labels for the Pods.
     podLabels: {}
     # Additional annotations for the Pods.

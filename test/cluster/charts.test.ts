@@ -115,6 +115,8 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
           replicas: null,
           podLabels: { team: "a" },
           defaultProbes: true,
+          volumes: [{ name: "ca", configMap: { name: "ca-bundle" } }],
+          volumeMounts: [{ name: "ca", mountPath: "/etc/ca", readOnly: true }],
           topologySpreadConstraints: [{ maxSkew: 1, topologyKey: "zone", whenUnsatisfiable: "ScheduleAnyway" }],
           rollout: { maxUnavailable: 0 },
           disruptionBudget: { enabled: false },

@@ -89,11 +89,19 @@ spec:
       {{- with $runtime.runtimeClassName }}
       runtimeClassName: {{ . }}
       {{- end }}
+      {{- with $runtime.volumes }}
+      volumes:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
         - name: runtime
           {{- include "runtimes.image" (dict "root" $ "image" $runtime.image) | nindent 10 }}
           {{- with $runtime.env }}
           env:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
+          {{- with $runtime.volumeMounts }}
+          volumeMounts:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           {{- with $runtime.resources }}
