@@ -109,7 +109,7 @@ export async function readSurface(): Promise<Element[]> {
   const elements = [
     ...manifestElements("."),
     // The CRD leaves the status of steps open, which would hide the removal of a field.
-    ...schemaElements("WorkflowRun status jobs * steps", JobStatus.properties.steps),
+    ...schemaElements("WorkflowRun status jobs * steps", JobStatus.properties.steps as Schema),
     ...["typescript", "python"].flatMap((sdk) => sdkElements(readFileSync(`docs/reference/${sdk}-sdk.md`, "utf8"))),
     ...commandElements(
       "krt",
