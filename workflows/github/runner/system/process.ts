@@ -115,7 +115,9 @@ function exitOf(child: ChildProcess, { signal, ownGroup }: ProcessOptions): Prom
   signal.addEventListener("abort", terminate);
   return new Promise<number>((resolveCode, reject) => {
     child.once("error", (error) => reject(new StepError(`cannot start ${child.spawnfile}: ${error.message}`)));
-    child.once("exit", (code, name) => resolveCode(code ?? 128 + (name === null ? 0 : os.signals[name])));
+    // A cancellation signals the runner and the program together, and Node.js may report the exit first. The runner must
+    // handle its own signal before it continues, or it would take the exit for a failure and start the next step.
+    child.once("exit", (code, name) => setImmediate(resolveCode, code ?? 128 + (name === null ? 0 : os.signals[name])));
   }).finally(() => {
     clearTimeout(timer);
     signal.removeEventListener("abort", terminate);

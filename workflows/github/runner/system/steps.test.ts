@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import type { GithubStep } from "../../../runner-protocol.ts";
 import { type TestJob, type TestRun, testJob, writeFiles } from "../testing/job.ts";
@@ -217,4 +217,26 @@ test("the next Run finishes the cleanup of nested composite actions that were ca
   const warnings = [expect.stringContaining('"work" was cancelled'), expect.stringMatching(/"exit 3" .* failed/)];
   expect(run).toMatchObject({ code: 0, result: { warnings } });
   expect(printed(await next())).toEqual(["always()"]);
+});
+
+test("a cancellation that is reported after the exit that it caused does not start the cleanup steps early", async () => {
+  const steps = [
+    { run: "echo $$ > pid.new; mv pid.new pid; exec sleep 60" },
+    { if: "failure()", run: "echo failed" },
+    { if: "always()", run: "echo unlock" },
+  ];
+  const job = testJob({ files: { "locked/action.yml": composite(steps) } });
+  const interrupted = { key: "a", step: { uses: "./locked" } };
+  const stop = new AbortController();
+  process.once("SIGUSR2", () => stop.abort());
+  const running = job.task({ phase: "main", ...interrupted }, {}, stop.signal);
+  await expect.poll(() => existsSync(`${job.workspace}/pid`), { timeout: 10_000 }).toBe(true);
+  const pid = Number(readFileSync(`${job.workspace}/pid`, "utf8"));
+  // While the event loop is blocked, the program's exit is queued before the signal for the runner.
+  process.kill(pid, "SIGTERM");
+  while (!readFileSync(`/proc/${pid}/stat`, "utf8").includes(") Z "));
+  process.kill(process.pid, "SIGUSR2");
+  expect((await running).log).not.toContain("Run echo failed");
+  const next = await job.task({ phase: "complete", outputs: {} }, { interrupted, jobStatus: "cancelled" });
+  expect(printed(next)).toEqual(["unlock"]);
 });
