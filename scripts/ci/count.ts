@@ -17,14 +17,19 @@ interface Report {
   }[];
 }
 
+/** A message that quotes a program's output ends with the assertion, so both ends are kept. */
+function excerpt(message: string): string {
+  const text = message.replace(/(\n +at .*)+$/, "");
+  return text.length <= 1000 ? text : `${text.slice(0, 400)}\n  [...]\n${text.slice(-600)}`;
+}
+
 const [path = "", code = "1"] = process.argv.slice(2);
 const report = JSON.parse(readFileSync(path, "utf8")) as Report;
 let failed = report.numFailedTests + report.numPendingTests + report.numTodoTests;
 for (const { name, message, assertionResults } of report.testResults) {
-  if (message) console.error(`FAILED: ${name}: ${message.slice(0, 500)}`);
+  if (message) console.error(`FAILED: ${name}: ${excerpt(message)}`);
   for (const { fullName, status, failureMessages = [] } of assertionResults) {
-    if (status !== "passed")
-      console.error(`FAILED: ${name}: ${fullName}\n  ${(failureMessages[0] ?? status).slice(0, 500)}`);
+    if (status !== "passed") console.error(`FAILED: ${name}: ${fullName}\n  ${excerpt(failureMessages[0] ?? status)}`);
   }
 }
 if (failed === 0 && code !== "0") {
