@@ -28,43 +28,50 @@ function waitingGates(run: WorkflowRun, used: UsedRuns, callers: readonly string
   });
 }
 
-/** Returns the outputs that have no default, with their options. Returns none if the Workflow cannot be read. */
-async function requiredOutputs(
-  { run: { spec }, job, step }: Gate,
-  { client, namespace }: ClusterContext,
-): Promise<{ readonly name: string; readonly options: readonly string[] }[]> {
-  try {
-    const { plainJobs } = await import("#workflows/plain/jobs.ts");
-    const workflow = { namespace, name: spec.workflowRef?.name ?? "" };
-    const jobs = plainJobs({ jobs: spec.jobs ?? (await client.of(workflows).get(workflow)).spec.jobs });
-    const { outputs = {} } = jobs[job.split(".")[0] ?? ""]?.steps?.find(({ name }) => name === step)?.suspend ?? {};
-    return Object.entries(outputs).flatMap(([name, output]) =>
-      output.default === undefined ? [{ name, options: output.options ?? [] }] : [],
-    );
-  } catch {
-    // The command is still useful, because a Resume without a required output reports which output is missing.
-    return [];
-  }
+type GateContext = Pick<ClusterContext, "client" | "env">;
+
+/** Returns the outputs that a gate declares, by name. */
+export async function gateOutputs(
+  { run: { metadata, spec }, job, step }: Gate,
+  { client }: Pick<GateContext, "client">,
+) {
+  const { plainJobs } = await import("#workflows/plain/jobs.ts");
+  const workflow = { namespace: metadata.namespace, name: spec.workflowRef?.name ?? "" };
+  const jobs = plainJobs({ jobs: spec.jobs ?? (await client.of(workflows).get(workflow)).spec.jobs });
+  const steps = jobs[job.split(".")[0] ?? ""]?.steps;
+  return Object.entries(steps?.find(({ name }) => name === step)?.suspend?.outputs ?? {});
 }
 
 const shellWord = (text: string) => (/^[\w./=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
-async function describeGate(gate: WaitingGate, cluster: ClusterContext): Promise<string[]> {
+/** @param flags additional flags for the command that approves the gate */
+export async function describeGate(
+  gate: Omit<WaitingGate, "key">,
+  context: GateContext,
+  flags: readonly string[] = [],
+): Promise<string[]> {
   const { run, job, step, label, message } = gate;
-  const outputs = await requiredOutputs(gate, cluster);
+  // Without the Workflow, the command is still useful, because a Resume reports which required output is missing.
+  const outputs = await gateOutputs(gate, context).catch(() => []);
+  // The default of a choice is often "no", so the command leaves every choice to the approver.
+  const asked = outputs.filter(([, output]) => output.default === undefined || output.options !== undefined);
   // A gate in a called Workflow belongs to the child run, so resuming the parent would not open it.
   const words = [
-    ...["workflow", "resume", run.metadata.name, "-n", cluster.namespace],
+    ...["workflow", "resume", run.metadata.name, "-n", run.metadata.namespace ?? "", ...flags],
     ...["--node-field-selector", `name=${job}/${step}`],
-    ...outputs.flatMap(({ name }) => ["--set-output", `${name}=VALUE`]),
+    ...asked.flatMap(([name]) => ["--set-output", `${name}=VALUE`]),
   ];
   return [
     `${label} is waiting for approval${message && `: ${message}`}`,
-    ...outputs.flatMap(({ name, options }) =>
-      options.length === 0 ? [] : [`  The output ${name} must be one of: ${options.join(", ")}`],
-    ),
+    ...outputs.flatMap(([name, { options, default: fallback }]) => {
+      const note = fallback === undefined ? "" : ` (default: ${fallback})`;
+      if (options !== undefined) return [`  The output ${name} must be one of: ${options.join(", ")}${note}`];
+      return fallback === undefined
+        ? []
+        : [`  The output ${name} is "${fallback}", unless you set it with --set-output`];
+    }),
     "  To approve it, run:",
-    `    ${cluster.env.invokedAs} ${words.map(shellWord).join(" ")}`,
+    `    ${context.env.invokedAs} ${words.map(shellWord).join(" ")}`,
   ].map((line) => printable(line));
 }
 

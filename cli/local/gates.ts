@@ -1,12 +1,11 @@
 /** Prompts the user to approve gates during `krt local run`. */
-import { workflows } from "#api/resources.ts";
 import { asError } from "#kube/outcome.ts";
 import type { Logger } from "#kube/ports.ts";
 import type { Cluster } from "#local/cluster.ts";
 import { printable } from "#sdk/text.ts";
 import { ActionError, type ActionRequest, performAction } from "#sdk/workflows/action-request.ts";
 import { type Gate, watchGates } from "#sdk/workflows/gates.ts";
-import { plainJobs } from "#workflows/plain/jobs.ts";
+import { describeGate, gateOutputs } from "../cluster/workflow-gates.ts";
 import type { Environment } from "../environment.ts";
 import type { Display } from "../progress/display.ts";
 
@@ -37,10 +36,9 @@ async function answer(gate: Gate, deps: GatePromptDeps, signal: AbortSignal): Pr
     const request = await question(gate, deps, signal).finally(() => display.hold(false));
     if (signal.aborted) return;
     if (request === undefined) {
-      const command = `${env.invokedAs} workflow resume ${name} -n ${namespace} --kubeconfig ${cluster.kubeconfig}`;
-      return display.note(
-        `${gate.job}/${gate.step} is waiting for approval, but krt cannot prompt without a terminal. To approve it, run: ${command}`,
-      );
+      const labelled = { ...gate, label: `${gate.job}/${gate.step}` };
+      const lines = await describeGate(labelled, { client: cluster.client, env }, ["--kubeconfig", cluster.kubeconfig]);
+      return display.note([...lines, "  krt cannot prompt for approval without a terminal."].join("\n"));
     }
     try {
       return void (await performAction(
@@ -57,21 +55,19 @@ async function answer(gate: Gate, deps: GatePromptDeps, signal: AbortSignal): Pr
 }
 
 async function question(
-  { run, job, step, message }: Gate,
+  gate: Gate,
   { cluster, env }: GatePromptDeps,
   signal: AbortSignal,
 ): Promise<Pick<ActionRequest, "action" | "parameters"> | undefined> {
+  const { job, step, message } = gate;
   const nodeFieldSelector = `name=${job}/${step}`;
   let word: string | undefined = "";
   while (word !== undefined && !/^\s*[yn]/i.test(word))
     word = await env.ask(`${job}/${step}: ${printable(message)}. Continue? [y/n] `, signal);
   if (word === undefined) return undefined;
   if (/^\s*n/i.test(word)) return { action: "Stop", parameters: { stop: { nodeFieldSelector } } };
-  const used = { name: run.spec.workflowRef?.name ?? "", namespace: run.metadata.namespace };
-  const jobs = plainJobs({ jobs: run.spec.jobs ?? (await cluster.client.of(workflows).get(used)).spec.jobs });
-  const { outputs = {} } = jobs[job.split(".")[0] ?? ""]?.steps?.find(({ name }) => name === step)?.suspend ?? {};
   const outputParameters: Record<string, string> = {};
-  for (const [name, output] of Object.entries(outputs)) {
+  for (const [name, output] of await gateOutputs(gate, cluster)) {
     const hints = [
       output.description,
       output.options?.join(" or "),

@@ -1,8 +1,9 @@
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { fakeEnvironment } from "#cli/testing/fake-environment.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
+import { Krt } from "./support/krt.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
@@ -86,6 +87,31 @@ test("watch, get and explain show a command that approves a gate in a called Wor
   expect(await krt(...command.replace("VALUE", "yes").split(" "))).toMatchObject({ code: 0 });
   expect(await watching).toMatchObject({ code: 0 });
   expect(watched.text.match(/is waiting for approval/g)).toHaveLength(1);
+});
+
+test("the command that approves a gate does not choose a default answer silently", async () => {
+  const outputs = { answer: { default: "no", options: ["yes", "no"] }, note: { default: "none" } };
+  const steps = [
+    { name: "approve", suspend: { outputs } },
+    { run: "echo said=${{ steps.approve.outputs.answer }}/${{ steps.approve.outputs.note }}" },
+  ];
+  const objects = { Runtime: bashRuntime(), WorkflowRun: workflowRun("ask", { a: { "runs-on": "bash", steps } }) };
+  const input = Object.entries({ PersistentVolumeClaim: claim, ...objects })
+    .map(([kind, object]) =>
+      JSON.stringify({ apiVersion: kind in objects ? "kruntimes.io/v1alpha1" : "v1", kind, ...object }),
+    )
+    .join("\n---\n");
+  const local = await Krt.start(["local", "run", "-", "--follow"], { input });
+  onTestFinished(async () => {
+    local.child.kill();
+    await local.cleanUp();
+  });
+  await local.until("To approve it");
+  const hint = /one of: yes, no \(default: no\)\n.*note.*"none".*\n.*\n +.* (workflow resume .*)\n/;
+  await expect.poll(() => local.out).toMatch(hint);
+  const command = hint.exec(local.out)?.[1] ?? "";
+  expect(await krt(...command.replace("VALUE", "yes").split(" "))).toMatchObject({ code: 0 });
+  expect((await local.ended).out).toContain("said=yes/none");
 });
 
 test("retry reruns a job, a matrix instance or all jobs of a run that succeeded", async () => {

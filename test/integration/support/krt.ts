@@ -59,6 +59,11 @@ export class Krt {
     return new Krt(temporary, args, { cwd, input, env });
   }
 
+  /** The standard output so far. */
+  get out(): string {
+    return this.#out;
+  }
+
   /**
    * Waits until the output contains a string.
    * @throws Error with all output if the process exits or 30 s pass first
