@@ -110,7 +110,10 @@ const unseen: Readonly<Record<string, string>> = {
   workflowruns: "the output of called Workflows",
 };
 
-/** Reports missing output. Without permission to list a kind, krt cannot know whether its objects were deleted. */
+/**
+ * Reports missing output. Without permission to list a kind, krt cannot know whether its objects were deleted. The status of an
+ * earlier attempt also does not show whether it had any Runs.
+ */
 function reportMissing({ status }: WorkflowRun, { gone, hidden }: Steps, { env, namespace }: ClusterContext): void {
   for (const plural of hidden) {
     env.err.write(
@@ -121,7 +124,7 @@ function reportMissing({ status }: WorkflowRun, { gone, hidden }: Steps, { env, 
   const archived = status?.restoredFrom?.uid;
   env.err.write(
     archived === undefined
-      ? `krt: the Runs of ${gone.join(", ")} were deleted, so their output is not available\n`
+      ? `krt: found no Runs of ${gone.join(", ")}; they were deleted, or no script ran\n`
       : `krt: to see the output of ${gone.join(", ")}, run \`${env.invokedAs} logs workflowrun/${archived} -n ${namespace}\`\n`,
   );
 }

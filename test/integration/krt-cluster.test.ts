@@ -360,7 +360,7 @@ test("workflow logs show every attempt of each job, including when followed", as
   expect(await krt("logs", "wfr/again")).toEqual({ code: 0, out: `${flaky}wait/late | late\n`, err: "" });
   expect((await krt("logs", "wfr/again", "--attempt", "2")).out).toBe(flaky.slice(flaky.indexOf("\n") + 1));
   expect((await krt("delete", "-l", "workflows.kruntimes.io/job=flaky,workflows.kruntimes.io/attempt=1")).code).toBe(0);
-  const gone = "krt: the Runs of flaky (attempt 1) were deleted, so their output is not available\n";
+  const gone = "krt: found no Runs of flaky (attempt 1); they were deleted, or no script ran\n";
   const left = `${flaky.slice(flaky.indexOf("\n") + 1)}wait/late | late\n`;
   expect(await krt("logs", "wfr/again")).toEqual({ code: 0, out: left, err: gone });
 });

@@ -30,7 +30,7 @@ export interface StepRun {
 export interface StepRuns {
   /** Ordered by job, then attempt, then step. */
   readonly steps: readonly StepRun[];
-  /** Descriptions of the attempts whose Runs no longer exist. */
+  /** Descriptions of the earlier attempts that started and have no Runs now. */
   readonly gone: readonly string[];
 }
 
