@@ -67,6 +67,14 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
     },
     {
       page: "docs/operations/installation.md",
+      contains: "create rolebinding developers",
+      replace: { "my-team": namespace },
+      script: (block) =>
+        `${block}kubectl -n ${namespace} auth can-i create workflowruns --as=ann --as-group=developers`,
+      output: "yes",
+    },
+    {
+      page: "docs/operations/installation.md",
       contains: "create role read-log",
       replace: { NAME: `explained -n ${namespace}` },
       output: "role.rbac.authorization.k8s.io/read-log created",

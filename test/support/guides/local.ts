@@ -23,7 +23,7 @@ const job = (...steps: readonly object[]) => ({ "runs-on": "bash", steps });
 
 /** Starts a WorkflowRun that waits at the gate `deploy/approve`. */
 const waitingRun = (name: string): string => `
-  ${apply(workflowRun(name, { deploy: job({ name: "approve", suspend: { outputs: { ok: {} } } }, { name: "say", run: "echo ok=$OK", env: { OK: expression("steps.approve.outputs.ok") } }) }))}
+  ${apply(workflowRun(name, { deploy: job({ name: "approve", suspend: { outputs: { answer: {} } } }, { name: "say", run: "echo ok=$OK", env: { OK: expression("steps.approve.outputs.answer") } }) }))}
   kubectl wait workflowrun/${name} --for=jsonpath='{.status.jobs.deploy.steps[0].phase}'=Suspended --timeout=60s
 `;
 
