@@ -110,7 +110,8 @@ test("the command that approves a gate does not choose a default answer silently
   const hint = /one of: yes, no \(default: no\)\n.*note.*"none".*\n.*\n +.* (workflow resume .*)\n/;
   await expect.poll(() => local.out).toMatch(hint);
   const command = hint.exec(local.out)?.[1] ?? "";
-  expect(await krt(...command.replace("VALUE", "yes").split(" "))).toMatchObject({ code: 0 });
+  // The temporary cluster stops when the run ends, which can be before a waiting client has read the action's result.
+  expect(await krt(...command.replace("VALUE", "yes").split(" "), "--no-wait")).toMatchObject({ code: 0 });
   expect((await local.ended).out).toContain("said=yes/none");
 });
 
