@@ -94,7 +94,7 @@ export default defineConfig({
       },
       { test: { ...common, name: "entry-points", include: entryPoints, globalSetup } },
       { test: { ...common, name: "model-paths", include: [paths] } },
-      { test: { ...common, name: "deep", include: [...deep, "test/compatibility/*.test.ts"] } },
+      { test: { ...common, name: "deep", include: [...deep, "test/{compatibility,workflows}/*.test.ts"] } },
       { test: { ...common, name: "model", include: ["test/model/**/*.test.ts"], exclude: [paths] } },
       { test: { ...common, name: "fuzz", include: ["test/fuzz/**/*.test.ts"] } },
       {

@@ -7,11 +7,14 @@ import type { SimulatedFile, SimulatedOutput, SimulatedProgram } from "#runtime/
  * - `sim lasts 1500`: the duration in milliseconds
  * - `sim exits 3`: the exit code
  * - `sim fails-until 2`: exits with 1 before that attempt
+ * - `sim fails-if true`: exits with 1 if the argument is `true`
  * - `sim killed-by SIGKILL`: ends on its own with that signal
  * - `sim ignores-sigterm`
  * - `sim prints TEXT`
  * - `sim output KEY TEXT`
  * - `sim artifact NAME`
+ * - `sim items NAME ITEM...`: leaves an artifact with one item per line
+ * - `sim env KEY TEXT`: sets a variable for the later steps of a job
  * - `sim file PATH TEXT`
  * - `sim cannot-start`
  * - `sim serves 1500`: acts as the worker of a Bash function, which takes that many milliseconds to load
@@ -38,7 +41,8 @@ export const artifactContent = (runUid: string, name: string): string => `artifa
 export function readScript(text: string, env: Readonly<Record<string, string>>, { runUid, attempt }: Attempt): Script {
   const outputs: Record<string, string> = {};
   const files: Record<string, string> = {};
-  const artifacts: string[] = [];
+  const variables: Record<string, string> = {};
+  const artifacts = new Map<string, string>();
   const output: SimulatedOutput[] = [];
   let program: SimulatedProgram = { durationMs: 10 };
   for (const line of text.replace(/^set -e; /, "").split("\n")) {
@@ -54,6 +58,9 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
         break;
       case "fails-until":
         if (attempt < Number(first)) program = { ...program, exitCode: 1 };
+        break;
+      case "fails-if":
+        if (first === "true") program = { ...program, exitCode: 1 };
         break;
       case "killed-by":
         program = { ...program, signal: first };
@@ -75,7 +82,13 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
         outputs[first] = rest.join(" ");
         break;
       case "artifact":
-        artifacts.push(first);
+        artifacts.set(first, artifactContent(runUid, first));
+        break;
+      case "items":
+        artifacts.set(first, rest.join("\n"));
+        break;
+      case "env":
+        variables[first] = rest.join(" ");
         break;
       case "file":
         files[first] = rest.join(" ");
@@ -86,13 +99,13 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
   }
   const writesFiles: SimulatedFile[] = [
     ...Object.entries(files).map(([path, content]) => ({ path, content })),
-    ...artifacts.map((name) => ({ path: `$KRUNTIME_ARTIFACTS_DIR/${name}`, content: artifactContent(runUid, name) })),
+    ...[...artifacts].map(([name, content]) => ({ path: `$KRUNTIME_ARTIFACTS_DIR/${name}`, content })),
   ];
-  if (Object.keys(outputs).length > 0) {
-    const lines = Object.entries(outputs).map(([key, value]) => `${key}=${value}\n`);
-    writesFiles.push({ path: "$KRUNTIME_OUTPUTS", content: lines.join("") });
+  for (const [path, values] of Object.entries({ $KRUNTIME_OUTPUTS: outputs, $KRUNTIME_ENV: variables })) {
+    const lines = Object.entries(values).map(([key, value]) => `${key}=${value}\n`);
+    if (lines.length > 0) writesFiles.push({ path, content: lines.join("") });
   }
-  return { program: { ...program, writesFiles, output }, outputs, artifacts, files };
+  return { program: { ...program, writesFiles, output }, outputs, artifacts: [...artifacts.keys()], files };
 }
 
 /** Splits a line into words, and expands the double-quoted variables that a workflow substitutes for expressions. */

@@ -1,0 +1,174 @@
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { Dice } from "#test/simulation/dice.ts";
+import { generateInputs, inputScope } from "./inputs.ts";
+import {
+  embed,
+  type GeneratorContext,
+  generateConcurrency,
+  generateCondition,
+  generateEnv,
+  generateRetryPolicy,
+  generateTimeout,
+  generateTolerance,
+  generateValue,
+  mergeScopes,
+  runScope,
+  type Scope,
+} from "./scope.ts";
+import { type Download, generateSteps } from "./steps.ts";
+
+/** The Workflow or WorkflowRun that jobs are generated for. */
+export interface JobOwner {
+  readonly name: string;
+  /** The number of calls above it. */
+  readonly depth: number;
+  readonly hasInputs: boolean;
+  /** The probability that a job is in a concurrency group. */
+  readonly grouping: number;
+}
+
+/** A job, and what later jobs can read from it. */
+export interface GeneratedJob {
+  readonly id: string;
+  readonly spec: JobSpec;
+  readonly output: string;
+  readonly downloads?: readonly Download[];
+  readonly hasItems?: boolean;
+}
+
+interface JobPosition {
+  readonly id: string;
+  readonly owner: JobOwner;
+  readonly needs: readonly GeneratedJob[];
+  readonly scope: Scope;
+  readonly isMatrix: boolean;
+}
+
+const maxDepth = 2;
+
+const matrixScope: Scope = {
+  values: ["matrix.size", "strategy.job-index", "strategy.job-total"],
+  tests: ["matrix.size == 1", "matrix.size == 2"],
+};
+
+export function generateJobs(context: GeneratorContext, owner: JobOwner): GeneratedJob[] {
+  const { dice } = context;
+  const jobs: GeneratedJob[] = [];
+  for (const id of ["a", "b", "c", "d"].slice(0, owner.depth === 0 ? dice.int(2, 4) : dice.int(1, 2))) {
+    jobs.push(generateJob(context, owner, id, dice.some(jobs, 0.5)));
+  }
+  return jobs;
+}
+
+function generateJob(
+  context: GeneratorContext,
+  owner: JobOwner,
+  id: string,
+  needs: readonly GeneratedJob[],
+): GeneratedJob {
+  const { dice, wants } = context;
+  // Some jobs read no input, so that a Retry with other inputs has results to keep.
+  const outer = mergeScopes(
+    runScope,
+    ...(owner.hasInputs && dice.chance(0.6) ? [inputScope] : []),
+    ...needs.map(scopeOf),
+  );
+  const isMatrix = dice.chance(owner.depth === 0 ? 0.22 : 0.08);
+  const isCall = owner.depth < maxDepth && dice.chance(0.13);
+  const scope = isMatrix ? mergeScopes(outer, matrixScope) : outer;
+  const generate = isCall ? generateCall : wants("batch", 0.07) ? generateBatch : generateStepsJob;
+  const job = generate(context, { id, owner, needs, scope, isMatrix });
+  const spec: JobSpec = {
+    ...(needs.length > 0 && { needs: needs.map((need) => need.id) }),
+    ...(dice.chance(needs.length > 0 ? 0.5 : 0.12) && { if: generateCondition(dice, outer) }),
+    ...(isMatrix && { strategy: generateStrategy(dice, owner, needs) }),
+    ...(dice.chance(0.2) && generateRetryPolicy(dice)),
+    ...(dice.chance(0.12) && generateTolerance(dice, scope)),
+    // A caller that shared a group with the jobs that it calls would wait for itself.
+    ...(wants("concurrency", owner.grouping) && generateConcurrency(context, isCall ? `calls${owner.depth}` : "jobs")),
+    ...job.spec,
+  };
+  return { ...job, spec };
+}
+
+const scopeOf = ({ id, output }: GeneratedJob): Scope => ({
+  values: [`needs.${id}.outputs.${output}`, `needs.${id}.outputs.${output} || 'none'`, `needs.${id}.result`],
+  tests: [`needs.${id}.result == 'success'`, `needs.${id}.result != 'skipped'`],
+});
+
+function generateStrategy(
+  dice: Dice,
+  owner: JobOwner,
+  needs: readonly GeneratedJob[],
+): NonNullable<JobSpec["strategy"]> {
+  const lists = needs.filter(({ spec }) => spec.outputs?.list).map(({ id }) => `needs.${id}.outputs.list`);
+  if (owner.hasInputs) lists.push("inputs.list");
+  const isComputed = lists.length > 0 && dice.chance(0.5);
+  const matrix = {
+    size: isComputed ? embed(`fromJSON(${dice.pick(lists)})`) : [1, 2, 3].slice(0, dice.int(2, 3)),
+    ...(dice.chance(0.15) && { os: ["linux", "mac"], exclude: [dice.pick([{ size: 1, os: "mac" }, { os: "Linux" }])] }),
+    ...(dice.chance(0.2) && { include: [dice.pick([{ size: 4 }, { size: 2, extra: "two" }, { extra: "all" }])] }),
+  };
+  return {
+    matrix,
+    ...(dice.chance(0.4) && { "fail-fast": dice.chance(0.2) }),
+    ...(dice.chance(0.3) && { "max-parallel": dice.int(1, 2) }),
+  };
+}
+
+function generateCall({ dice, addWorkflow }: GeneratorContext, { id, owner, scope }: JobPosition): GeneratedJob {
+  const inputs = { ...generateInputs(dice), text: generateValue(dice, scope) };
+  return { id, output: "value", spec: { uses: addWorkflow(owner.depth + 1), with: inputs } };
+}
+
+/** As in test/simulation/item-worker.ts, an item is a duration in milliseconds, and fails if it ends in 7. */
+function generateBatch(
+  { dice, runtimes, wants }: GeneratorContext,
+  { id, owner, needs, scope }: JobPosition,
+): GeneratedJob {
+  const source = needs.find(({ hasItems }) => hasItems);
+  const batch = {
+    run: 'case "$1" in *7) exit 1 ;; esac',
+    ...(source
+      ? { itemsFrom: `jobs.${source.id}.artifacts.items` }
+      : dice.pick([{ items: "1\n2" }, { items: "[1,7]" }, { completions: 2 }])),
+    ...(dice.chance(0.3) && { parallelism: 1 }),
+    ...(dice.chance(0.2) && { backoffLimitPerIndex: 1 }),
+    ...(dice.chance(0.2) && { maxFailedIndexes: 1 }),
+    ...(dice.chance(0.2) && { itemTimeout: "1m" }),
+    ...(wants("artifacts", 0.2) && { artifacts: true }),
+  };
+  const env = { SAW: `${owner.name}/${id}/batch,${generateValue(dice, scope)}` };
+  return { id, output: dice.pick(["succeeded", "failed"]), spec: { "runs-on": dice.pick(runtimes), env, batch } };
+}
+
+function generateStepsJob(context: GeneratorContext, { id, owner, needs, scope, isMatrix }: JobPosition): GeneratedJob {
+  const { dice, runtimes, wants } = context;
+  const hasFile = wants("artifacts", 0.3);
+  const hasItems = !hasFile && !isMatrix && wants("artifacts", 0.15);
+  const { steps, output } = generateSteps(context, {
+    kind: isMatrix ? "matrix" : "job",
+    label: `${owner.name}/${id}`,
+    scope,
+    downloads: needs.flatMap(({ downloads = [] }) => downloads),
+    uploads: [
+      ...(hasFile ? [`sim artifact file-${isMatrix ? embed("matrix.size") : 1}`] : []),
+      ...(hasItems ? ["sim items items 1 2 3"] : []),
+    ],
+  });
+  const spec: JobSpec = {
+    "runs-on": dice.pick(runtimes),
+    ...generateEnv(dice, "job", scope),
+    ...(dice.chance(0.15) && generateTimeout(dice)),
+    ...(wants("isolation", 0.04) && { isolation: "Pod" as const }),
+    outputs: { value: output, ...(dice.chance(0.4) && { list: dice.pick(["[2,1]", `[${embed("run.attempt")},5]`]) }) },
+    steps,
+  };
+  const from = `jobs.${id}.artifacts`;
+  const downloads = [
+    { from: `${from}.file-1`, path: id },
+    { from, path: id },
+    { from, pattern: "*-1", path: id },
+  ];
+  return { id, output: "value", spec, hasItems, ...(hasFile && { downloads }) };
+}

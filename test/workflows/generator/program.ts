@@ -1,0 +1,89 @@
+import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import type { Dice } from "#test/simulation/dice.ts";
+import { declaredInputs, generateInputs, inputScope } from "./inputs.ts";
+import { type GeneratedJob, generateJobs, type JobOwner } from "./jobs.ts";
+import { embed, type Feature, type GeneratorContext, generateConcurrency, generateEnv } from "./scope.ts";
+import { generateSteps } from "./steps.ts";
+
+/** A WorkflowRun and the objects that it uses, by name. A called Workflow comes before its caller. */
+export interface Program {
+  readonly actions: Readonly<Record<string, ActionSpec>>;
+  readonly workflows: Readonly<Record<string, WorkflowSpec>>;
+  readonly run: WorkflowRunSpec;
+}
+
+export interface ProgramOptions {
+  /** The name of the top-level Workflow, and the prefix of all other names. */
+  readonly name: string;
+  readonly runtimes: readonly string[];
+  /** Programs with the same prefix share concurrency groups. Defaults to `name`. */
+  readonly groupPrefix?: string;
+  readonly without?: readonly Feature[];
+}
+
+/** Generates a valid program from the keys that affect control flow or data. */
+export function generateProgram(dice: Dice, options: ProgramOptions): Program {
+  const { name, runtimes, groupPrefix = name, without = [] } = options;
+  const actions: Record<string, ActionSpec> = {};
+  const workflows: Record<string, WorkflowSpec> = {};
+  // Groups are concentrated in a few programs, because scattered members would never meet.
+  const grouping = dice.chance(0.2) ? 0.6 : 0;
+  let count = 0;
+  const context: GeneratorContext = {
+    dice,
+    runtimes,
+    groupPrefix,
+    wants: (feature, probability) => dice.chance(probability) && !without.includes(feature),
+    addAction() {
+      const action = `${name}-action${++count}`;
+      actions[action] = generateAction(context, action);
+      return action;
+    },
+    addWorkflow(depth) {
+      const workflow = depth === 0 ? name : `${name}-called${++count}`;
+      workflows[workflow] = generateWorkflow(context, { name: workflow, depth, grouping, hasInputs: true });
+      return workflow;
+    },
+  };
+  const run: WorkflowRunSpec = {
+    ...(dice.chance(0.15)
+      ? { jobs: specsOf(generateJobs(context, { name, depth: 0, grouping, hasInputs: false })) }
+      : { workflowRef: { name: context.addWorkflow(0) }, inputs: { text: "red", ...generateInputs(dice) } }),
+    ...(dice.chance(0.15) && { timeout: `${dice.int(1, 12)}750ms` }),
+    ...(dice.chance(grouping > 0 ? 0.4 : 0.1) && { parallelism: dice.int(1, 2) }),
+    ...(dice.chance(0.04) && { suspend: true }),
+  };
+  return { actions, workflows, run };
+}
+
+const specsOf = (jobs: readonly GeneratedJob[]) => Object.fromEntries(jobs.map(({ id, spec }) => [id, spec]));
+
+function generateWorkflow(context: GeneratorContext, owner: JobOwner): WorkflowSpec {
+  const { dice, wants } = context;
+  const jobs = generateJobs(context, owner);
+  const { id, output } = dice.pick(jobs);
+  const declarations = { inputs: declaredInputs, outputs: { value: { value: embed(`jobs.${id}.outputs.${output}`) } } };
+  return {
+    ...(dice.chance(0.1) ? { on: { workflow_call: declarations } } : declarations),
+    ...generateEnv(dice, "workflow", inputScope),
+    ...(wants("concurrency", owner.grouping) && generateConcurrency(context, `runs${owner.depth}`)),
+    jobs: specsOf(jobs),
+  };
+}
+
+function generateAction(context: GeneratorContext, label: string): ActionSpec {
+  const { steps, output } = generateSteps(context, {
+    kind: "action",
+    label,
+    scope: inputScope,
+    downloads: [],
+    uploads: [],
+  });
+  return {
+    inputs: declaredInputs,
+    outputs: { value: { value: output } },
+    ...generateEnv(context.dice, "action", inputScope),
+    steps,
+  };
+}

@@ -1,0 +1,27 @@
+import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
+import type { Dice } from "#test/simulation/dice.ts";
+import { generateInputs } from "./inputs.ts";
+
+export type RetrySpec = NonNullable<WorkflowActionSpec["retry"]>;
+
+/** The IDs of a finished run's jobs and matrix instances. */
+export interface RetryTargets {
+  readonly all: readonly string[];
+  readonly failed: readonly string[];
+  readonly hasInputs: boolean;
+}
+
+/** Generates the options of a Retry. Most selectors match a job that failed. */
+export function generateRetry(dice: Dice, { all, failed, hasInputs }: RetryTargets): RetrySpec {
+  const options = {
+    ...(hasInputs && dice.chance(0.4) && { inputs: generateInputs(dice) }),
+    ...(dice.chance(0.3) && { failedItems: true }),
+  };
+  if (all.length === 0 || dice.chance(failed.length > 0 ? 0.5 : 0.2)) return options;
+  const id = dice.pick(failed.length > 0 && dice.chance(0.7) ? failed : all);
+  return {
+    ...options,
+    nodeFieldSelector: dice.chance(0.1) ? "type=Job" : dice.pick([`name=${id}`, `job=${id.split(".")[0]}`]),
+    ...(dice.chance(failed.includes(id) ? 0.5 : 0.9) && { restartSuccessful: true }),
+  };
+}

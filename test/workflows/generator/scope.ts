@@ -1,0 +1,80 @@
+import type { Dice } from "#test/simulation/dice.ts";
+
+/** Features that not every test environment can run. Long steps outlast the five minutes for cleanup. */
+export type Feature = "isolation" | "batch" | "artifacts" | "concurrency" | "longSteps";
+
+/** What all parts of one generated program share. */
+export interface GeneratorContext {
+  readonly dice: Dice;
+  readonly runtimes: readonly string[];
+  readonly groupPrefix: string;
+  /** Returns true with the given probability, unless the feature is disabled. */
+  wants(feature: Feature, probability: number): boolean;
+  /** Adds an Action to the program, and returns its name. */
+  addAction(): string;
+  /** Adds a Workflow to the program, and returns its name. */
+  addWorkflow(depth: number): string;
+}
+
+/** The expressions that are valid at one position in a workflow. */
+export interface Scope {
+  /** Expressions whose values contain no spaces. */
+  readonly values: readonly string[];
+  /** Boolean expressions. */
+  readonly tests: readonly string[];
+}
+
+export const runScope: Scope = { values: ["run.attempt"], tests: ["run.attempt == 1"] };
+
+export const mergeScopes = (...scopes: readonly Scope[]): Scope => ({
+  values: scopes.flatMap(({ values }) => values),
+  tests: scopes.flatMap(({ tests }) => tests),
+});
+
+export const embed = (expression: string): string => `\${{ ${expression} }}`;
+
+export const generateValue = (dice: Dice, scope: Scope): string => embed(dice.pick(scope.values));
+
+export function generateCondition(dice: Dice, scope: Scope): string {
+  const test = dice.pick(scope.tests);
+  const status = dice.pick([
+    "always()",
+    "always()",
+    "always()",
+    "success()",
+    "failure()",
+    "cancelled()",
+    "!cancelled()",
+    "failure() || cancelled()",
+    "success() || failure()",
+    "!failure() && !cancelled()",
+  ]);
+  return dice.pick([status, status, status, status, test, `!(${test})`, `(${status}) && ${test}`]);
+}
+
+/** Every level sets the same variable, so that its value shows which level takes precedence. */
+export const generateEnv = (dice: Dice, level: string, scope: Scope) =>
+  dice.chance(0.2) && { env: { LEVEL: `${level}-${generateValue(dice, scope)}` } };
+
+/** Timeouts fall between the durations of steps, which are whole seconds. */
+export const generateTimeout = (dice: Dice) =>
+  dice.pick([{ timeout: "1500ms" }, { timeout: "2500ms" }, { timeout: "6500ms" }, { "timeout-minutes": 0.075 }]);
+
+export const generateRetryPolicy = (dice: Dice) => ({
+  retry: { attempts: dice.int(2, 3), ...(dice.chance(0.5) && { backoff: "2s" }) },
+});
+
+export const generateTolerance = (dice: Dice, scope: Scope) => ({
+  "continue-on-error": dice.chance(0.7) || embed(dice.pick(scope.tests)),
+});
+
+/** All members of a group have the same policy, because the policy is part of the group's name. */
+export function generateConcurrency({ dice, groupPrefix }: GeneratorContext, members: string) {
+  const group = `${groupPrefix}-${members}`;
+  const policies = {
+    queue: { group: `${group}-queue`, queue: "max" },
+    cancel: { group: `${group}-cancel`, "cancel-in-progress": true },
+    replace: group,
+  };
+  return { concurrency: policies[dice.weighted({ queue: 4, cancel: 1, replace: 1 })] };
+}

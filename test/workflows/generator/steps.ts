@@ -1,0 +1,98 @@
+import type { StepSpec } from "#api/kinds/job.ts";
+import type { Dice } from "#test/simulation/dice.ts";
+import { generateInputs } from "./inputs.ts";
+import {
+  embed,
+  type GeneratorContext,
+  generateCondition,
+  generateEnv,
+  generateRetryPolicy,
+  generateTimeout,
+  generateTolerance,
+  generateValue,
+  mergeScopes,
+  type Scope,
+} from "./scope.ts";
+
+export type Download = NonNullable<StepSpec["artifacts"]>[number];
+
+/** The job or Action that steps are generated for. */
+export interface StepOwner {
+  readonly kind: "job" | "matrix" | "action";
+  /** Identifies the owner in the output `saw` of its scripts. */
+  readonly label: string;
+  readonly scope: Scope;
+  readonly downloads: readonly Download[];
+  /** Script lines that store the owner's artifacts. */
+  readonly uploads: readonly string[];
+}
+
+const jobScope: Scope = { values: ["job.attempt", "job.status"], tests: ["job.attempt == 1"] };
+
+/** Returns the steps, and a template that reads an output of one of them. */
+export function generateSteps(context: GeneratorContext, owner: StepOwner): { steps: StepSpec[]; output: string } {
+  const { dice } = context;
+  const steps: StepSpec[] = [];
+  const outputs: string[] = [];
+  let scope = mergeScopes(owner.scope, jobScope);
+  const count = dice.int(1, 3);
+  for (let index = 1; index <= count; index++) {
+    const kind = owner.kind === "action" ? "script" : dice.weighted({ script: 7, gate: 1.3, action: 1.2 });
+    const id = `${kind}${index}`;
+    steps.push({
+      id,
+      ...(dice.chance(index === 1 ? 0.1 : 0.45) && { if: generateCondition(dice, scope) }),
+      ...(kind === "gate" ? generateGate(dice) : generateWork(context, { ...owner, scope }, kind, id)),
+    });
+    const output = `steps.${id}.outputs.${kind === "gate" ? "ok" : "value"}`;
+    outputs.push(output);
+    scope = mergeScopes(scope, {
+      values: [output, `${output} || 'none'`, `steps.${id}.outcome`, `steps.${id}.conclusion`],
+      tests: [kind === "gate" ? `${output} == 'yes'` : `steps.${id}.outcome == 'failure'`],
+    });
+  }
+  return { steps, output: embed(dice.pick(outputs)) };
+}
+
+function generateGate(dice: Dice): StepSpec {
+  const ok = { options: ["yes", "no"], ...(dice.chance(0.8) && { default: dice.pick(["yes", "no"]) }) };
+  return { suspend: { outputs: { ok }, ...(dice.chance(0.4) && { duration: dice.pick(["1s", "5s"]) }) } };
+}
+
+function generateWork(context: GeneratorContext, owner: StepOwner, kind: "script" | "action", id: string): StepSpec {
+  const { dice } = context;
+  const { scope, downloads } = owner;
+  const download = downloads.length > 0 && dice.chance(0.5) && dice.pick(downloads);
+  const common = {
+    ...generateEnv(dice, id, scope),
+    ...(dice.chance(kind === "action" ? 0.3 : 0.1) && generateTimeout(dice)),
+    ...(dice.chance(0.15) && generateTolerance(dice, scope)),
+    ...(download && { artifacts: [{ ...download, path: `${id}-${download.path}` }] }),
+  };
+  return kind === "action"
+    ? { ...common, uses: context.addAction(), with: { ...generateInputs(dice), text: generateValue(dice, scope) } }
+    : { ...common, ...(dice.chance(0.2) && generateRetryPolicy(dice)), run: generateScript(context, owner, id) };
+}
+
+/** Generates a script in the language of test/simulation/script.ts. Its output `saw` has its name and the values that it read. */
+function generateScript(
+  { dice, wants }: GeneratorContext,
+  { kind, label, scope, uploads }: StepOwner,
+  id: string,
+): string {
+  const instance = kind === "matrix" ? [embed("matrix.size")] : [];
+  const saw = [`${label}/${id}`, ...instance, `"\${LEVEL}"`, ...dice.some(scope.values, 0.2).map(embed)];
+  const lines = [`sim output saw ${saw.join(",")}`, ...dice.some(uploads, 0.8)];
+  if (dice.chance(0.97)) lines.push(`sim output value ${id}-${generateValue(dice, scope)}`);
+  if (dice.chance(0.15)) lines.push(`sim env LEVEL file-${generateValue(dice, scope)}`);
+  // Instances take different times, so that fail-fast has a predictable result.
+  if (kind === "matrix") lines.push(`sim lasts ${instance}000`);
+  else if (wants("longSteps", 0.01)) lines.push("sim lasts 400000");
+  else if (dice.chance(0.55)) lines.push(`sim lasts ${dice.int(2, 5)}000`);
+  if (dice.chance(0.25)) {
+    const tests = ["run.attempt == 1", "job.attempt == 1", dice.pick(scope.tests)];
+    if (kind === "matrix") tests.push("matrix.size == 1 && run.attempt == 1", "matrix.size == 2 && job.attempt == 1");
+    lines.push(dice.pick(["sim exits 3", "sim fails-until 2", ...tests.map((test) => `sim fails-if ${embed(test)}`)]));
+  }
+  return lines.join("\n");
+}
