@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type Drive, drive } from "#kube/drive.ts";
-import { after, done, type Outcome } from "#kube/outcome.ts";
+import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 
@@ -53,7 +53,7 @@ const cases: Record<
     outcome: done,
   },
   "the step sees the time of the clock": {
-    shape: { step: (_, now) => ({ changed: true, status: String(now), effects: [] }) },
+    shape: { step: (_, { now }) => ({ changed: true, status: String(now), effects: [] }) },
     calls: ["persist Pending > 5000"],
     outcome: after(1000, "5000"),
   },
@@ -63,6 +63,26 @@ test.each(Object.entries(cases))("%s", async (_, { shape, calls, outcome }) => {
   const driven = setup(shape);
   expect(await driven.outcome).toMatchObject(outcome);
   expect(driven.calls).toEqual(calls);
+});
+
+const error = new Error("no");
+
+test.each<[string, (number | undefined)[], Partial<Drive<Seen, string, string>>, Outcome]>([
+  ["the earliest future deadline sets the timer", [9000, 5200, 4000, 7000], {}, after(200, "a deadline")],
+  ["a past or absent deadline sets no timer", [4000, 5000, undefined], { nextWake: () => done }, done],
+  ["a deadline does not delay an earlier pass", [9000], {}, after(1000, "Running")],
+  ["a deadline limits the backoff of a failed effect", [5200], { run: () => Promise.reject(error) }, retry(error, 200)],
+  ["a deadline limits the backoff of a failed read", [5200], { nextWake: () => retry(error) }, retry(error, 200)],
+])("%s", async (_, deadlines, shape, expected) => {
+  const { outcome } = setup({
+    ...shape,
+    step: (_, { hasPassed }) => ({
+      changed: deadlines.filter(hasPassed).length > 0,
+      status: "Running",
+      effects: ["a"],
+    }),
+  });
+  expect(await outcome).toEqual(expected);
 });
 
 test("any other write error is thrown, and no effect runs", async () => {

@@ -1,5 +1,6 @@
 import type { Outcome } from "#kube/outcome.ts";
-import { done, retry } from "#kube/outcome.ts";
+import { byDeadline, done, retry } from "#kube/outcome.ts";
+import { type PassTime, passTime } from "#kube/pass-time.ts";
 import type { Clock } from "#kube/ports.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { type Lanes, runLanes } from "./lanes.ts";
@@ -17,7 +18,7 @@ export interface Drive<Seen, Status, Effect> {
   /** Reads everything that the decision needs from caches. No other step reads. Returns undefined if the object does not exist. */
   gather(): Seen | undefined | Promise<Seen | undefined>;
   /** Observes and steps the statechart until it settles. It is pure, and a long step yields along the way. */
-  step(seen: Seen, now: number): Step<Status, Effect> | Promise<Step<Status, Effect>>;
+  step(seen: Seen, time: PassTime): Step<Status, Effect> | Promise<Step<Status, Effect>>;
   /**
    * Writes the status once, with the observed resourceVersion, and records the response in the cache. This write is the claim,
    * so effects may run only after it.
@@ -26,13 +27,13 @@ export interface Drive<Seen, Status, Effect> {
   run(effect: Effect, seen: Seen): Promise<void>;
   /** Determines which effects may run concurrently. Without it, effects run sequentially and stop at the first failure. */
   readonly lanes?: Lanes<Effect>;
-  /** Returns what to wait for in the stored state. */
-  nextWake(status: Status, seen: Seen, now: number): Outcome;
+  /** Requests another pass for a reason other than a deadline, such as a stale cache. */
+  nextWake?(status: Status, seen: Seen, now: number): Outcome;
 }
 
 /**
  * Runs one pass: gather, step, persist, effects. On a conflict, the results are discarded and the next pass starts from fresh
- * objects. If an effect fails, the pass is retried.
+ * objects. If an effect fails, the pass is retried. The next pass starts at the earliest deadline that the step asked about.
  */
 export async function drive<Seen, Status, Effect>(
   shape: Drive<Seen, Status, Effect>,
@@ -41,8 +42,8 @@ export async function drive<Seen, Status, Effect>(
 ): Promise<Outcome> {
   const seen = await shape.gather();
   if (seen === undefined) return done;
-  const now = clock.now();
-  const stepped = shape.step(seen, now);
+  const time = passTime(clock.now());
+  const stepped = shape.step(seen, time);
   const { changed, status, effects } = stepped instanceof Promise ? await stepped : stepped;
   if (signal?.aborted) return retry(signal.reason);
   if (changed) {
@@ -66,8 +67,9 @@ export async function drive<Seen, Status, Effect>(
     failure = error;
   }
   if (signal?.aborted) return retry(signal.reason);
-  const wake = shape.nextWake(status, seen, now);
-  if (failure === undefined) return wake;
-  // A deadline is honored however often an effect fails. An immediate pass would only repeat the failure without backoff.
-  return retry(failure, wake.kind === "after" && wake.ms > 0 ? wake.ms : undefined);
+  const wake = shape.nextWake?.(status, seen, time.now) ?? done;
+  // After a failed effect, an immediate pass would only repeat the failure without backoff.
+  const outcome =
+    failure === undefined ? wake : retry(failure, wake.kind === "after" && wake.ms > 0 ? wake.ms : undefined);
+  return byDeadline(outcome, time.nextDeadline(), clock.now());
 }

@@ -30,6 +30,14 @@ export const retry = (error: unknown, withinMs?: number): Outcome => ({
 /** @param message explains the problem and how to fix it. */
 export const fatal = (reason: Reason, message: string): Outcome => ({ kind: "fatal", reason, message });
 
+/** Makes sure that the next pass starts no later than the deadline, even if this pass has failed. */
+export function byDeadline(outcome: Outcome, deadline: number | undefined, now: number): Outcome {
+  if (deadline === undefined || outcome.kind === "fatal") return outcome;
+  const ms = Math.max(0, deadline - now);
+  if (outcome.kind === "retry") return retry(outcome.error, Math.min(ms, outcome.withinMs ?? ms));
+  return outcome.kind === "after" && outcome.ms <= ms ? outcome : after(ms, "a deadline");
+}
+
 /** Converts any thrown value to an Error. */
 export function asError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));

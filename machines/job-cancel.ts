@@ -72,7 +72,7 @@ export const triggersFailFast = (job: JobStatus, runAttempt = 1): boolean =>
 const cleanupMs = 300_000;
 
 /** Returns the cleanup deadline of a job that must end, in milliseconds since the epoch. Returns undefined for any other job. */
-export function cleanupDeadline({ phase, stopTime }: JobStatus): number | undefined {
+function cleanupDeadline({ phase, stopTime }: JobStatus): number | undefined {
   const since = phase === "Stopping" ? parseTime(stopTime) : undefined;
   return since === undefined ? undefined : since + cleanupMs;
 }
@@ -80,13 +80,15 @@ export function cleanupDeadline({ phase, stopTime }: JobStatus): number | undefi
 interface CleanupFacts {
   readonly isTerminating: boolean;
   readonly hasFiles: () => boolean;
-  readonly now: number;
+  readonly hasPassed: (deadline: number) => boolean;
 }
 
 /** Determines which steps may run. Cleanup is possible only after a step has started, and only while the job's files exist. */
-export function decideCourse(job: JobStatus, { isTerminating, hasFiles, now }: CleanupFacts): Course {
+export function decideCourse(job: JobStatus, { isTerminating, hasFiles, hasPassed }: CleanupFacts): Course {
   if (job.phase !== "Stopping") return "continues";
   const deadline = cleanupDeadline(job);
   const hasStarted = job.steps?.some(({ phase }) => phase !== "Waiting" && phase !== "Skipped");
-  return deadline !== undefined && now < deadline && !isTerminating && hasStarted && hasFiles() ? "cleans up" : "ends";
+  return deadline !== undefined && !hasPassed(deadline) && !isTerminating && hasStarted && hasFiles()
+    ? "cleans up"
+    : "ends";
 }

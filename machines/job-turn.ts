@@ -1,7 +1,6 @@
 /** Decides when a job of any kind starts, is skipped or is retried. */
 
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { type CancelFacts, cancelGuards, skipsWaiting } from "./job-cancel.ts";
 import * as moves from "./job-status.ts";
@@ -34,7 +33,7 @@ export interface Slots {
   readonly isAboutToEnd: boolean;
 }
 
-type SlotsSeen = Slots & { readonly now: number };
+type SlotsSeen = Slots & { readonly isBackingOff: boolean };
 
 /** The events of every kind of job. */
 export type JobTurnEvent =
@@ -58,8 +57,6 @@ export type QueueEvent =
 
 /** Join the job's concurrency group as soon as a slot is free. */
 export type JoinGroup = { type: "joinGroup" };
-
-type Of = { readonly context: { readonly status: moves.JobFields } };
 
 const firstUnsuccessful = ({ dependencies }: JobIf) =>
   dependencies.find(({ phase, continued }) => hasEnded(phase) && phase !== "Succeeded" && continued !== true);
@@ -93,8 +90,7 @@ export const needsGuards = {
 
 export const queueGuards = {
   /** A limit on parallel jobs is reached, the run is suspended or about to end, or the next attempt is not due yet. */
-  noSlotOrBackingOff: ({ context }: Of, seen: SlotsSeen) =>
-    !hasFreeSlot(seen) || seen.now < (parseTime(context.status.nextAttemptTime) ?? 0),
+  noSlotOrBackingOff: (_: unknown, seen: SlotsSeen) => !hasFreeSlot(seen) || seen.isBackingOff,
 };
 
 function leaveOut(

@@ -57,7 +57,7 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
   function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const lanes = { laneOf: ({ run }: Effect) => run.metadata.name, limit: 8 };
     return drive<Seen, BatchStatus, Effect>(
-      { gather: () => gather(key), step, persist, run, lanes, nextWake },
+      { gather: () => gather(key), step: (seen, { now }) => step(seen, now), persist, run, lanes, nextWake },
       clock,
       signal,
     );

@@ -15,6 +15,7 @@ import { type Controller, createController } from "#kube/controller.ts";
 import { drive, type Step } from "#kube/drive.ts";
 import { createInformer } from "#kube/informer.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import { type FunctionEffect, functionMachine, functionStatus, restoreFunction } from "#machines/function.ts";
 import { withHistory } from "#machines/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
@@ -176,7 +177,7 @@ export function createFunctionController(
     return { desired, deadlines: [...scaled.deadlines, ...(calls > 0 ? [now + demandValidMs] : [])] };
   }
 
-  function step(seen: Seen, now: number): Step<FunctionStatus, Effect> {
+  function step(seen: Seen, { now }: PassTime): Step<FunctionStatus, Effect> {
     const old = seen.owner.status ?? functionStatus(restoreFunction(undefined));
     const settled = settle({
       machine: functionMachine,

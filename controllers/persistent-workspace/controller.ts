@@ -16,6 +16,7 @@ import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { withHistory } from "#machines/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
@@ -236,7 +237,7 @@ export function createPersistentWorkspace(
     return set?.metadata.uid === owner?.uid ? set : undefined;
   }
 
-  function step(seen: Seen, now: number) {
+  function step(seen: Seen, { now }: PassTime) {
     const settled = settle({
       machine: persistentWorkspaceMachine,
       snapshot: restorePersistentWorkspace(seen.workspace.status),

@@ -88,7 +88,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     return drive<Gathered, RunStatus, never>(
       {
         gather: () => gather(key),
-        step: (seen, now) => {
+        step: (seen, { now }) => {
           const settled = settle({
             machine: runMachine,
             snapshot: restoreRun(seen.run.status),

@@ -1,6 +1,7 @@
 import type { ConcurrencyStatus, JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { Work } from "#api/work.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import { newJob } from "#machines/job.ts";
 import { triggersFailFast } from "#machines/job-cancel.ts";
 import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "#machines/job-matrix.ts";
@@ -24,14 +25,13 @@ import type { Seen } from "./seen.ts";
 export type EffectOfJob = AnyJobEffect & { readonly job: string };
 
 /** One pass over the jobs of a run. */
-export interface Pass {
+export interface Pass extends PassTime {
   readonly memberships: GroupMemberships;
   readonly seen: Seen;
   readonly plan: WorkflowPlan;
   readonly ending: Ending | undefined;
   readonly isSuspended: boolean;
   readonly isAboutToEnd: boolean;
-  readonly now: number;
   /** All jobs, with the changes that the pass has made so far. */
   readonly jobs: Record<string, JobStatus>;
   readonly budget: Budget;
@@ -46,7 +46,7 @@ export interface Pass {
  * everything that becomes possible happens in this pass.
  */
 export function* advanceJobs(
-  over: Pick<Pass, "seen" | "plan" | "memberships" | "ending" | "now" | "add">,
+  over: Pick<Pass, "seen" | "plan" | "memberships" | "ending" | keyof PassTime | "add">,
   status: WorkflowRunStatus,
 ): Work<Record<string, JobStatus>> {
   const before = status.jobs ?? {};
@@ -55,11 +55,11 @@ export function* advanceJobs(
     ...over,
     // A stopping run does not wait. Shutdown overrides suspension, including the suspension of an ancestor.
     isSuspended: status.phase !== "Stopping" && (status.phase === "Suspended" || seen.heldBy !== undefined),
-    isAboutToEnd: observeEnding(seen, status, over.now) !== undefined,
+    isAboutToEnd: observeEnding(seen, status, over) !== undefined,
     jobs: { ...before },
     budget: new Budget(seen.run.status),
     running: Object.values(before).filter(occupiesSlot).length,
-    backlog: yield* backlogOf(seen, Object.values(before), over.now),
+    backlog: yield* backlogOf(seen, Object.values(before), over),
   };
   let changed = false;
   for (const id of plan.order) {
@@ -125,7 +125,7 @@ function supersededAt(membership: ConcurrencyStatus | undefined, job: JobStatus)
   return message !== undefined && occupiesSlot(job) ? { reason: "Superseded", message } : undefined;
 }
 
-const contextOf = ({ seen, plan, jobs, ending, isSuspended, now }: Pass, job: JobPlan): JobContext => ({
+const contextOf = ({ seen, plan, jobs, ending, isSuspended, now, hasPassed }: Pass, job: JobPlan): JobContext => ({
   seen,
   plan,
   job,
@@ -135,6 +135,7 @@ const contextOf = ({ seen, plan, jobs, ending, isSuspended, now }: Pass, job: Jo
   isStopping: ending?.hasCleanupJobs === true,
   isTerminating: ending?.reason === "Terminated",
   now,
+  hasPassed,
 });
 
 /** Advances a matrix job and its instances. */

@@ -19,7 +19,7 @@ export function advanceSteps(
   job: JobStatus,
   { stored, ending, budget, slots: { isAboutToEnd } }: JobPassContext,
 ): AdvancedSteps {
-  const isLate = context.now >= (jobDeadline(context, job) ?? Number.POSITIVE_INFINITY);
+  const isLate = context.hasPassed(jobDeadline(context, job));
   const chain: Chain = {
     context,
     job,

@@ -4,6 +4,7 @@ import type { AppliedAction, JobStatus, StepStatus, WorkflowRunStatus } from "#a
 import { clip } from "#api/text.ts";
 import { finish, type Work } from "#api/work.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { type PassTime, passTime } from "#kube/pass-time.ts";
 import { withHistory } from "#machines/history.ts";
 import { cancelReasons } from "#machines/job-status.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
@@ -43,14 +44,14 @@ export interface Advanced {
  * statechart. Jobs are processed in dependency order, so everything that becomes possible happens in this pass.
  */
 export function advance(seen: Seen, now: number): Advanced {
-  return finish(advancing(seen, now));
+  return finish(advancing(seen, passTime(now)));
 }
 
 /**
  * Runs the same pass, but yields after each job. Otherwise hundreds of instances that start at once would block the controller
  * for too long.
  */
-export function* advancing(gathered: Seen, now: number): Work<Advanced> {
+export function* advancing(gathered: Seen, { now, hasPassed }: PassTime): Work<Advanced> {
   const seen = withLatestCommit(gathered);
   const before = restoreWorkflowRun(seen.run.status);
   const effects = new Map<string, Effect>();
@@ -61,7 +62,7 @@ export function* advancing(gathered: Seen, now: number): Work<Advanced> {
     reported.length === 0
       ? before
       : step(workflowRunMachine, before, { type: "FORGET_ACTIONS", uids: reported }).snapshot;
-  const runSeen = { ...seen, now };
+  const runSeen = { ...seen, now, hasPassed };
   const informed = settle({
     machine: workflowRunMachine,
     snapshot: tidied,
@@ -93,7 +94,7 @@ export function* advancing(gathered: Seen, now: number): Work<Advanced> {
     *observe(snapshot): Work<WorkflowRunEvent | undefined> {
       if (isReopened) return undefined;
       if (plan !== undefined && workflowRunMachine.states[snapshot.value]?.transitions.has("JOBS")) {
-        const moved = yield* advanceMembers({ seen, plan, now, add }, workflowRunStatus(snapshot));
+        const moved = yield* advanceMembers({ seen, plan, now, hasPassed, add }, workflowRunStatus(snapshot));
         if (moved !== undefined) return moved;
       }
       return nextEvent(workflowRunMachine, snapshot, workflowRunObservers, runSeen);
@@ -115,7 +116,7 @@ export function* advancing(gathered: Seen, now: number): Work<Advanced> {
 
 /** Advances the jobs as far as the run's concurrency group allows. */
 function* advanceMembers(
-  over: Pick<Pass, "seen" | "plan" | "now" | "add">,
+  over: Pick<Pass, "seen" | "plan" | keyof PassTime | "add">,
   status: WorkflowRunStatus,
 ): Work<WorkflowRunEvent | undefined> {
   const { seen, plan, now } = over;

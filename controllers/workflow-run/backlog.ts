@@ -7,7 +7,9 @@ import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
 import type { Work } from "#api/work.ts";
+import { type PassTime, passTime } from "#kube/pass-time.ts";
 import { isActive } from "#machines/derive.ts";
+import { maxBacklog } from "#machines/job-parts.ts";
 import type { Seen } from "./seen.ts";
 
 /** A step counts as executing after this time. Shorter steps are limited by the API server, and not by slots. */
@@ -26,15 +28,18 @@ export function currentRunName({ steps }: Pick<JobStatus | StepStatus, "steps">)
   return step && (step.runName ?? currentRunName(step));
 }
 
-export function* backlogOf(seen: Seen, jobs: Iterable<JobStatus>, now: number): Work<Backlog> {
+export function* backlogOf(seen: Seen, jobs: readonly JobStatus[], pass: PassTime): Work<Backlog> {
+  const active = jobs.filter(isActive);
+  // Fewer jobs cannot fill the backlog, so their steps set no timer.
+  const time = active.length < maxBacklog ? passTime(pass.now) : pass;
   let inTransit = 0;
   const waiting: Run[] = [];
-  for (const job of jobs) {
-    const name = isActive(job) ? currentRunName(job) : undefined;
+  for (const job of active) {
+    const name = currentRunName(job);
     if (name === undefined) continue;
     yield;
     const found = seen.runs.get(name);
-    if (found?.kind !== "owned" || isInTransit(seen, found.object, now)) inTransit++;
+    if (found?.kind !== "owned" || isInTransit(seen, found.object, time)) inTransit++;
     else if (found.object.status?.reason === "InsufficientCapacity") waiting.push(found.object);
   }
   const waitingForSlot = new Map<string, number>();
@@ -46,10 +51,11 @@ export function* backlogOf(seen: Seen, jobs: Iterable<JobStatus>, now: number): 
   return { inTransit, waitingForSlot };
 }
 
-function isInTransit(seen: Seen, run: Run, now: number): boolean {
+function isInTransit(seen: Seen, run: Run, { now, hasPassed }: PassTime): boolean {
   const { phase = "Pending", reason, startTime } = run.status ?? {};
+  const start = parseTime(startTime) ?? 0;
   // The start time comes from the clock of another node, which may be ahead.
-  if (phase === "Running") return Math.abs(now - (parseTime(startTime) ?? 0)) < executingAfterMs;
+  if (phase === "Running") return start - now < executingAfterMs && !hasPassed(start + executingAfterMs);
   if (phase !== "Pending" || reason === undefined) return true;
   // A workspace that is waiting for Pods must not hold back other jobs, because autoscaling counts the workspaces.
   const workspace = workspaceStatusOf(seen, run);

@@ -7,11 +7,11 @@ import { type JobContext, whyUnavailable, workspaceOf } from "./job-context.ts";
 
 /** Determines which steps of a running job may run. */
 export function courseOf(context: JobContext, job: JobStatus): Course {
-  const { isTerminating, now } = context;
+  const { isTerminating, hasPassed } = context;
   return decideCourse(job, {
     isTerminating,
     hasFiles: () => whyUnavailable(workspaceOf(context, job)) === undefined,
-    now,
+    hasPassed,
   });
 }
 

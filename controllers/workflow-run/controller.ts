@@ -22,7 +22,6 @@ import { createActionInbox } from "./actions/inbox.ts";
 import { advancing, type Effect } from "./advance.ts";
 import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./children.ts";
 import { createGroups } from "./concurrency/groups.ts";
-import { deadlines } from "./deadlines.ts";
 import { createEffects, effectsAtOnce } from "./effects.ts";
 import { familyOf, ownerOf, waitsForResume } from "./family.ts";
 import { isUnasked, lacksTtl } from "./follow-ups.ts";
@@ -145,8 +144,8 @@ export function createWorkflowRunController(
     return drive<Seen, WorkflowRunStatus, Effect | FollowUp | AnswerActions>(
       {
         gather: () => gather(key),
-        step: async (seen, now) => {
-          const pass = await inSlices(advancing(seen, now), clock);
+        step: async (seen, time) => {
+          const pass = await inSlices(advancing(seen, time), clock);
           const { status, changed, effects: due, answers, applied } = pass;
           yielding = pace(seen.run, status, signal);
           if (due.length > 0 && yielding === undefined) rightOfWay.claim();
@@ -283,7 +282,7 @@ export function createWorkflowRunController(
     return found;
   }
 
-  function nextWake(status: WorkflowRunStatus, seen: Seen, now: number): Outcome {
+  function nextWake(status: WorkflowRunStatus, seen: Seen): Outcome {
     if (status.phase === "Pending" && seen.source.kind === "unfrozen")
       return after(0, "start from the template snapshot");
     // Actions have still been processed, so a run whose templates cannot be read can be stopped.
@@ -291,11 +290,7 @@ export function createWorkflowRunController(
     if (hasEnded(seen.run.status?.phase) && !hasEnded(status.phase)) return after(0, "the next attempt begins");
     if (actionInbox.hasReportedResults(effects.stored(seen)))
       return after(0, "remove the records of completed actions");
-    const times = deadlines(seen, status, now);
-    if (!hasEnded(status.phase) && isCacheStale(seen)) times.push(now + recheckIntervalMs);
-    return times.length === 0
-      ? done
-      : after(Math.min(...times) - now, "a timeout, a retry, or a child status to record");
+    return !hasEnded(status.phase) && isCacheStale(seen) ? after(recheckIntervalMs, "a delayed watch event") : done;
   }
 
   /** Whether a live read found a child that is missing from the caches. */

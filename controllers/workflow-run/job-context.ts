@@ -1,6 +1,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { ConcurrencyStatus, JobStatus } from "#api/kinds/workflow-run.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
+import { type PassTime, passTime } from "#kube/pass-time.ts";
 import type { JobFields } from "#machines/job-status.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
 import { type EnvResult, evaluateEnv } from "#workflows/env.ts";
@@ -14,7 +15,7 @@ import type { Found, Seen } from "./seen.ts";
 export type Jobs = Readonly<Record<string, JobStatus>>;
 
 /** The inputs for decisions about one job. */
-export interface JobContext {
+export interface JobContext extends PassTime {
   readonly seen: Seen;
   readonly plan: WorkflowPlan;
   /** For a matrix instance, this is the plan of its job with the instance's ID. */
@@ -31,7 +32,6 @@ export interface JobContext {
   readonly isTerminating: boolean;
   /** Nothing new may start. */
   readonly isSuspended: boolean;
-  readonly now: number;
 }
 
 /**
@@ -42,12 +42,12 @@ export function jobContext(seen: Seen, plan: WorkflowPlan, id: string, now: numb
   const job = planOf(plan, id);
   const jobs = seen.run.status?.jobs ?? {};
   const values = valuesOf(seen);
-  const idle = { isSuspended: false, isStopping: false, isTerminating: false };
-  if (job === undefined || job.id === id) return job && { seen, plan, job, jobs, values, ...idle, now };
+  const idle = { isSuspended: false, isStopping: false, isTerminating: false, ...passTime(now) };
+  if (job === undefined || job.id === id) return job && { seen, plan, job, jobs, values, ...idle };
   const index = Number(id.slice(job.id.length + 1));
   const total = memberOf(jobs, job.id)?.instances ?? 0;
   const instance = { job: job.id, index, total, values: { ...(memberOf(jobs, id)?.matrix as object | undefined) } };
-  return { seen, plan, job: { ...job, id }, instance, jobs, values, ...idle, now };
+  return { seen, plan, job: { ...job, id }, instance, jobs, values, ...idle };
 }
 
 /** Returns the contexts that are the same for all jobs of a run. */

@@ -108,7 +108,7 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, CallSeen
     const child = ownedObject(requested(seen, job));
     if (child === undefined) return undefined;
     const since = firstSeen(seen.context, child);
-    if (seen.context.now - since < sightingDelayMs) return undefined;
+    if (!seen.context.hasPassed(since + sightingDelayMs)) return undefined;
     if (child.metadata.name === job.opened?.batch?.name) return { startTime: timestamp(seen.context.now) };
     return { startTime: child.metadata.creationTimestamp ?? timestamp(since) };
   },

@@ -67,8 +67,8 @@ export const jobObservers: Observers<typeof jobMachine, StepsSeen> = {
   STEPS_ENDED: (seen, { steps = [] }) =>
     hasStopped(steps, seen.course) ? { ...leftBehind(seen.end()), ...retryFacts(seen) } : undefined,
   TIME_OUT({ context }, job) {
-    const { now } = context;
-    if (now < (jobDeadline(context, job) ?? Number.POSITIVE_INFINITY)) return undefined;
+    const { now, hasPassed } = context;
+    if (!hasPassed(jobDeadline(context, job))) return undefined;
     return { message: `the job took longer than ${formatDuration(jobTimeoutMs(context) ?? 0)}`, now };
   },
   WORKSPACE_LOST(seen, job) {

@@ -1,7 +1,8 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { parseTime } from "#api/time.ts";
 import { type jobMachine, newJob } from "#machines/job.ts";
 import { type CancelFacts, requestOnceReady, type StopRequest } from "#machines/job-cancel.ts";
-import type { RetryFacts } from "#machines/job-status.ts";
+import type { JobFields, RetryFacts } from "#machines/job-status.ts";
 import type { Slots } from "#machines/job-turn.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { CannotStartReason } from "#machines/step-status.ts";
@@ -75,7 +76,10 @@ export const needsObservers = {
 export const queueObservers = {
   GROUP_NOT_HELD: ({ context: { job, membership } }: JobSeen) =>
     job.concurrency === undefined || hasTurn(membership) || whySuperseded(membership) !== undefined ? undefined : {},
-  SLOTS_SEEN: ({ slots, context }: JobSeen) => ({ ...slots, now: context.now }),
+  SLOTS_SEEN: ({ slots, context }: JobSeen, { nextAttemptTime }: JobFields) => ({
+    ...slots,
+    isBackingOff: !context.hasPassed(parseTime(nextAttemptTime) ?? 0),
+  }),
 } satisfies Observers<typeof jobMachine, JobSeen>;
 
 /** Evaluates a job's `if`. The job's other expressions may be evaluated only if it is true. */

@@ -1,6 +1,7 @@
 import { parseDuration } from "#api/duration.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import { sumOfJobs } from "#machines/derive.ts";
 import { nextEvent, type Observers } from "#machines/lib/observe.ts";
 import { restoreWorkflowRun, type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run.ts";
@@ -14,10 +15,7 @@ import { isNeededBy, jobIn } from "./family.ts";
 import { valuesOf } from "./job-context.ts";
 import type { Seen } from "./seen.ts";
 
-export interface RunSeen extends Pick<Seen, "run" | "source" | "parent" | "workspaces" | "honoursDeprecated"> {
-  /** Milliseconds since the epoch. */
-  readonly now: number;
-}
+export type RunSeen = Pick<Seen, "run" | "source" | "parent" | "workspaces" | "honoursDeprecated"> & PassTime;
 
 /**
  * Reports the run's spec fields, which apply before its WorkflowActions. `spec.suspend` starts the run suspended. Changing it or
@@ -48,8 +46,8 @@ export const endingObservers: Observers<typeof workflowRunMachine, RunSeen> = {
     };
   },
   TIME_OUT(seen, status) {
-    const { run, now } = seen;
-    if (now < (deadlineOf(seen, status) ?? Number.POSITIVE_INFINITY)) return undefined;
+    const { run, now, hasPassed } = seen;
+    if (!hasPassed(deadlineOf(seen, status))) return undefined;
     return { message: `the run took longer than ${run.spec.timeout}`, ...outputsSoFar(seen, status), now };
   },
 };
@@ -113,17 +111,11 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunSeen>
 
 /** Returns the event that is about to end a started run or its cleanup, so that its jobs start nothing in the meantime. */
 export function observeEnding(
-  seen: Omit<RunSeen, "now">,
+  seen: Omit<RunSeen, keyof PassTime>,
   status: WorkflowRunStatus,
-  now: number,
+  { now, hasPassed }: PassTime,
 ): WorkflowRunEvent | undefined {
-  return nextEvent(workflowRunMachine, restoreWorkflowRun(status), endingObservers, { ...seen, now });
-}
-
-/** Returns when the run times out. Returns undefined if it has no timeout, or if the statechart would ignore the timeout. */
-export function timeoutDeadline(seen: Pick<Seen, "run">, status: WorkflowRunStatus): number | undefined {
-  const now = deadlineOf(seen, status);
-  return now && (restoreWorkflowRun(status).can({ type: "TIME_OUT", message: "", now }) ? now : undefined);
+  return nextEvent(workflowRunMachine, restoreWorkflowRun(status), endingObservers, { ...seen, now, hasPassed });
 }
 
 type Graph = Pick<Seen, "run" | "source">;

@@ -7,6 +7,7 @@ import { setImmediate } from "node:timers/promises";
 import { validateCreate } from "#api/validation/index.ts";
 import type { Work } from "#api/work.ts";
 import { advancing } from "#controllers/workflow-run/advance.ts";
+import { passTime } from "#kube/pass-time.ts";
 import { largeWorkflows, seenOf } from "#test/support/large-workflows.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
 import type { Table } from "./table.ts";
@@ -35,7 +36,7 @@ export async function measure(table: Table): Promise<void> {
     const works: Record<string, () => Work<unknown>> = {
       "validated at admission": () => atOnce(() => validateCreate("WorkflowRun", run)),
       compiled: () => compilingWorkflow({ jobs }, { path: "spec", languageOf: () => "bash" }),
-      "first pass": () => advancing(seenOf(run), Date.now()),
+      "first pass": () => advancing(seenOf(run), passTime(Date.now())),
     };
     for (const [what, make] of Object.entries(works)) {
       const times = Array.from({ length: 20 }, () => longestStep(make()));

@@ -19,11 +19,7 @@ import { type ActionSeen, actionDeadline, stepActionObservers } from "./observe-
 import type { StepSeen } from "./observe-turn.ts";
 
 /** Advances the steps of an Action, which form a nested chain. */
-export const actionReconciler: StepReconciler<ActionWork> = { advance: advanceAction, deadline };
-
-function deadline(plan: StepPlan, step: StepStatus): number | undefined {
-  return step.phase === "Running" ? actionDeadline(plan, step) : undefined;
-}
+export const actionReconciler: StepReconciler<ActionWork> = { advance: advanceAction };
 
 /** Adds what the Action's steps may do and refer to. */
 export function actionSeen({ chain, stepList, plan }: StepSeen, work: ActionWork, step: StepStatus): ActionSeen {
@@ -51,7 +47,7 @@ function advanceAction(
       const seen = actionSeen({ chain, stepList, plan }, work, step);
       if (isActive(step)) {
         const isAboutToEnd =
-          chain.isAboutToEnd || chain.context.now >= (deadline(plan, step) ?? Number.POSITIVE_INFINITY);
+          chain.isAboutToEnd || (step.phase === "Running" && chain.context.hasPassed(actionDeadline(plan, step)));
         const next = chain.advance({ ...chain, job: seen.job, stored, isAboutToEnd, course: seen.course }, seen.inner);
         effects.push(...next.effects);
         artifacts.push(...next.artifacts);

@@ -49,8 +49,6 @@ export interface StepReconciler<Work> {
     plan: StepPlan & { readonly work: Work },
     old: StepStatus,
   ): AdvancedStep;
-  /** Returns the step's next deadline, in milliseconds since the epoch. */
-  deadline(plan: StepPlan, step: StepStatus): number | undefined;
 }
 
 /** Returns the job with one step updated by this pass. */

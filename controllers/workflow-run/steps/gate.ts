@@ -1,5 +1,4 @@
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreStepGate, stepGateMachine, stepGateStatus } from "#machines/step-gate.ts";
@@ -9,10 +8,7 @@ import type { StepListContext } from "./context.ts";
 import { stepGateObservers } from "./observe-gate.ts";
 
 /** Advances a gate, which waits for a Resume or for its duration to pass. */
-export const gateReconciler: StepReconciler<GateWork> = {
-  advance: advanceGate,
-  deadline: (_, { phase, gate }) => (phase === "Suspended" ? parseTime(gate?.deadline) : undefined),
-};
+export const gateReconciler: StepReconciler<GateWork> = { advance: advanceGate };
 
 function advanceGate(
   chain: Chain,

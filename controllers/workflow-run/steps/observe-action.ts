@@ -32,8 +32,8 @@ export const stepActionObservers: Observers<typeof stepActionMachine, ActionSeen
   STEPS_ENDED: (seen, { steps = [] }) => (hasStopped(steps, seen.course) ? leftBehind(endOf(seen)) : undefined),
   CANCEL: ({ isEnding }) => (isEnding ? {} : undefined),
   TIME_OUT(seen, step) {
-    const { now } = seen.chain.context;
-    if (now < (actionDeadline(seen.plan, step) ?? Number.POSITIVE_INFINITY)) return undefined;
+    const { now, hasPassed } = seen.chain.context;
+    if (!hasPassed(actionDeadline(seen.plan, step))) return undefined;
     const message = `the step took longer than ${formatDuration(seen.plan.timeoutMs ?? 0)}`;
     return { message, ...(!step.steps?.some(isActive) && leftBehind(endOf(seen))), now };
   },

@@ -30,8 +30,8 @@ export const stepGateObservers: Observers<typeof stepGateMachine, GateSeen> = {
   },
   CANCEL: ({ chain: { course, context } }) => (course === "continues" ? undefined : { now: context.now }),
   DEADLINE_PASSED({ chain, plan, work }, { gate }) {
-    const { job, now } = chain.context;
-    if (now < (parseTime(gate?.deadline) ?? Number.POSITIVE_INFINITY)) return undefined;
+    const { job, now, hasPassed } = chain.context;
+    if (!hasPassed(parseTime(gate?.deadline))) return undefined;
     const result = gateOutputs(`${job.id}/${plan.name}`, work.outputs);
     const message = "the gate's duration has elapsed";
     return result.ok ? { outputs: result.outputs, message, now } : { message: `${message}; ${result.message}`, now };

@@ -244,10 +244,9 @@ function failureOf(reason: string | undefined): Exclude<RunFailureReason, "Cance
 
 function observeProgress(run: Run, input: StepContext, since: number) {
   const { phase, reason, startTime, attempt } = run.status ?? { phase: "Pending" };
-  const { now } = input.context;
   const message = runMessage(run, input);
   const waits = phase === "Pending" && reason !== undefined;
-  if (!waits && now - since < sightingDelayMs) return undefined;
+  if (!waits && !input.context.hasPassed(since + sightingDelayMs)) return undefined;
   return {
     startTime: startTime ?? run.metadata.creationTimestamp ?? timestamp(since),
     ...(attempt !== undefined && attempt > 1 && { attempt }),

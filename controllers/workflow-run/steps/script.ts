@@ -12,10 +12,7 @@ import { type StepContext, scriptSeen, stepObservers } from "./observe-script.ts
 import { stepRunners } from "./runners.ts";
 
 /** Advances a step that is one child Run. */
-export const scriptReconciler: StepReconciler<ScriptWork | GithubWork | BuiltInWork> = {
-  advance: advanceRun,
-  deadline: () => undefined,
-};
+export const scriptReconciler: StepReconciler<ScriptWork | GithubWork | BuiltInWork> = { advance: advanceRun };
 
 function advanceRun(chain: Chain, stepList: StepListContext, plan: StepPlan, old: StepStatus): AdvancedStep {
   const seen = scriptSeen({ chain, stepList, plan }, old);

@@ -2,7 +2,6 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { maxJobAttempts } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
 import type { RetryFacts } from "#machines/job-status.ts";
 import type { JobTurnEvent, QueueEvent } from "#machines/job-turn.ts";
 import type { TurnEvent } from "#machines/work/step-turn.ts";
@@ -96,11 +95,10 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
   GROUP_NOT_HELD: () => ["stays"],
   BACKLOG_SEEN: (_, event) =>
     number(field(event, "backlog")) >= 56 && !field(event, "inGroup") ? ["stays"] : undefined,
-  SLOTS_SEEN(before, event) {
-    const { jobs, instances, isSuspended, isAboutToEnd, now } = event as EventOf<"SLOTS_SEEN">;
+  SLOTS_SEEN(_, event) {
+    const { jobs, instances, isSuspended, isAboutToEnd, isBackingOff } = event as EventOf<"SLOTS_SEEN">;
     const isFull = [jobs, instances].some((each) => each?.limit !== undefined && each.running >= each.limit);
-    const isEarly = now < number(parseTime(before.nextAttemptTime as string | undefined));
-    return isFull || isEarly || isSuspended || isAboutToEnd ? ["stays"] : undefined;
+    return isFull || isBackingOff || isSuspended || isAboutToEnd ? ["stays"] : undefined;
   },
   RETRY_REQUESTED: () => ["Waiting"],
 });

@@ -53,7 +53,7 @@ export const freeSlot = {
   jobs: { running: 1, limit: 2 },
   isSuspended: false,
   isAboutToEnd: false,
-  now,
+  isBackingOff: false,
 } as const;
 export const noSlot = { ...freeSlot, jobs: { running: 1, limit: 1 } };
 
@@ -65,6 +65,7 @@ export const queueSamples: Samples<QueueEvent> = {
     { ...freeSlot, instances: noSlot.jobs },
     { ...freeSlot, isSuspended: true },
     { ...freeSlot, isAboutToEnd: true },
+    { ...freeSlot, isBackingOff: true },
   ],
 };
 

@@ -121,7 +121,8 @@ export function groupCases<Event>(
   };
 }
 
-export const slotsSeen = { type: "SLOTS_SEEN", ...slots, now } as const;
+export const slotsSeen = ({ nextAttemptTime }: JobStatus, time = now) =>
+  ({ type: "SLOTS_SEEN", ...slots, isBackingOff: time < (parseTime(nextAttemptTime) ?? 0) }) as const;
 
 export function queuedCases<Event>(plan: Objects["plan"], due: (status: JobStatus) => Event) {
   const at =
@@ -130,7 +131,7 @@ export function queuedCases<Event>(plan: Objects["plan"], due: (status: JobStatu
       const time = { now: (parseTime(status.nextAttemptTime) ?? now) + offsetMs };
       return [
         { plan, context: time, pass: { slots: { ...slots, ...more } } },
-        { ...slotsSeen, ...more, ...time },
+        { ...slotsSeen(status, time.now), ...more },
         { ...due(status), ...time },
       ];
     };
@@ -140,6 +141,6 @@ export function queuedCases<Event>(plan: Objects["plan"], due: (status: JobStatu
     "max-parallel is reached": at(0, { instances: { running: 2, limit: 2 } }),
     "the run is suspended": at(0, { isSuspended: true }),
     "the run is about to end": at(0, { isAboutToEnd: true }),
-    "the run is ending": (status: JobStatus) => [{ plan, pass: { ending } }, cancel, slotsSeen, due(status)] as const,
+    "the run is ending": (status: JobStatus) => [{ plan, pass: { ending } }, cancel, slotsSeen(status), due(status)] as const,
   };
 }

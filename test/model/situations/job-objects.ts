@@ -89,7 +89,7 @@ export function jobSeen(status: JobStatus, objects: Objects): JobSeen {
     refused: new Map(workspace === "refused" ? [[name, "no quota"]] : []),
     ...objects.seen,
   };
-  const context = plan.ok && jobContext(seen, plan.plan, id, now);
+  const context = plan.ok && jobContext(seen, plan.plan, id, objects.context?.now ?? now);
   if (!context) throw new RangeError(`there is no job ${id}: ${JSON.stringify(plan)}`);
   const budget = new Budget(undefined);
   if (bytesLeft !== undefined) budget.take(maxStatusBytes - "{}".length - bytesLeft);

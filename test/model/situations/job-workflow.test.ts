@@ -55,7 +55,7 @@ testObservers("job-workflow", {
       ...queuedCases(plan, (status) => ({ type: "DUE" as const, workflowRunName: nameOf(status), now })),
       "the Runtime is missing": (status) => [
         batch,
-        slotsSeen,
+        slotsSeen(status),
         { type: "RUNTIME_MISSING", message: "Runtime none does not exist" },
         { type: "DUE", batchName: nameOf(status), now },
       ],

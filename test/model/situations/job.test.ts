@@ -76,7 +76,7 @@ const unavailable =
       { plan: mayRetry ? retrying : plan, workspace, seen: { runs } },
       hasFiles ? lost : unused[workspace],
       finished(status, { outputs, ...more }),
-      slotsSeen,
+      slotsSeen(status),
       due,
     ];
   };
@@ -85,7 +85,7 @@ const requestedNow =
   (stored: (status: JobStatus) => JobStatus | undefined) =>
   (status: JobStatus): Case<Objects, JobEvent> => [
     { plan, workspace: "absent", pass: { stored: stored(status) } },
-    slotsSeen,
+    slotsSeen(status),
     due,
   ];
 

@@ -9,10 +9,10 @@ import {
   observeEnding,
   type RunSeen,
   specObservers,
-  timeoutDeadline,
   workflowRunObservers,
 } from "#controllers/workflow-run/observe-run.ts";
 import type { Found, Source } from "#controllers/workflow-run/seen.ts";
+import { passTime } from "#kube/pass-time.ts";
 import { type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run.ts";
 import type { WorkflowRunFields } from "#machines/workflow-run-status.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
@@ -36,7 +36,13 @@ const runWith = (spec: WorkflowRunSpec) => ({
   metadata: { name: "ci", uid: "u", labels: { [labels.job]: "call" } },
   spec,
 });
-const plain: RunSeen = { run: runWith({}), source: graph(), workspaces: new Map(), honoursDeprecated: true, now };
+const plain: RunSeen = {
+  run: runWith({}),
+  source: graph(),
+  workspaces: new Map(),
+  honoursDeprecated: true,
+  ...passTime(now),
+};
 const soFar = ({ jobs }: WorkflowRunFields) => jobs && { outputs };
 
 function situation(seen: Partial<RunSeen>, reports: Reports = () => []): RunSituation {
@@ -95,7 +101,7 @@ const elapsed =
   (ms: number, isLate: boolean): RunSituation =>
   (status) => {
     const time = (parseTime(status.startTime) ?? now) + ms;
-    return situation({ run: timed, now: time }, () => [
+    return situation({ run: timed, ...passTime(time) }, () => [
       isLate && { type: "TIME_OUT", message: "the run took longer than 1m", outputs, now: time },
     ])(status);
   };
@@ -233,9 +239,11 @@ testObservers("workflow-run", {
 test("a timeout counts only while the statechart would accept it", () => {
   const seen = { ...plain, run: timed };
   const status: WorkflowRunStatus = { phase: "Running", startTime: timestamp(1000) };
-  expect(timeoutDeadline(seen, status)).toBe(61_000);
-  expect(observeEnding(seen, status, 61_000)?.type).toBe("TIME_OUT");
-  expect(timeoutDeadline(plain, status)).toBeUndefined();
-  expect(timeoutDeadline(seen, { phase: "Running" })).toBeUndefined();
-  expect(timeoutDeadline(seen, { ...status, phase: "Stopping", reason: "Terminated" })).toBeUndefined();
+  const [early, late] = [passTime(60_999), passTime(61_000)];
+  expect([observeEnding(seen, status, early), early.nextDeadline()]).toEqual([undefined, 61_000]);
+  expect(observeEnding(seen, status, late)?.type).toBe("TIME_OUT");
+  expect(observeEnding(plain, status, late)).toBeUndefined();
+  expect(observeEnding(seen, { phase: "Running" }, late)).toBeUndefined();
+  expect(observeEnding(seen, { ...status, phase: "Stopping", reason: "Terminated" }, late)).toBeUndefined();
+  expect(late.nextDeadline()).toBeUndefined();
 });
