@@ -15,9 +15,11 @@ import { ServerProcess } from "#test/integration/support/server-process.ts";
 import { until } from "#test/integration/support/until.ts";
 import { checkOutRelease, releases } from "#test/support/releases.ts";
 import { expectAddOns, storeAddOns } from "#test/support/upgrade-add-ons.ts";
+import { expectSchedule, startSchedule } from "#test/support/upgrade-schedule.ts";
+import { expectRuns, storeRuns } from "#test/support/upgrade-stored-runs.ts";
 import { acrossUpgrade } from "#test/support/upgrade-workflow.ts";
 
-describe.each(releases)("compatibility with $commit", ({ commit, hasAddOns }) => {
+describe.each(releases)("compatibility with $commit", ({ commit, hasAddOns, hasSchedule, hasStoredRuns }) => {
   let checkout: string;
   beforeAll(async () => {
     checkout = await checkOutRelease(commit);
@@ -45,6 +47,7 @@ describe.each(releases)("compatibility with $commit", ({ commit, hasAddOns }) =>
     };
     await server.client.of(persistentVolumeClaims).create(claim);
     await server.client.of(runtimes).create(bashRuntime());
+    if (hasSchedule) await startSchedule(server.client, namespace);
     const made = await ran(
       "made",
       "echo said; cd $KRUNTIME_ARTIFACTS_DIR; echo 1 >file; mkdir tree; echo 2 >tree/leaf",
@@ -56,6 +59,7 @@ describe.each(releases)("compatibility with $commit", ({ commit, hasAddOns }) =>
       await using cluster = await connect({ kubeconfig: server.kubeconfig });
       await storeAddOns(cluster);
     }
+    const storedRuns = hasStoredRuns ? await storeRuns(server.client) : undefined;
     await server.end("stop");
 
     server = await ServerProcess.start(directory.path);
@@ -76,9 +80,9 @@ describe.each(releases)("compatibility with $commit", ({ commit, hasAddOns }) =>
       60_000,
     );
     expect(status?.phase, JSON.stringify(status)).toBe("Succeeded");
-    if (hasAddOns) {
-      await using cluster = await connect({ kubeconfig: server.kubeconfig });
-      await expectAddOns(cluster);
-    }
+    await using cluster = await connect({ kubeconfig: server.kubeconfig });
+    if (hasAddOns) await expectAddOns(cluster);
+    if (storedRuns) await expectRuns(server.client, cluster, storedRuns);
+    if (hasSchedule) await expectSchedule(server.client, namespace);
   });
 });

@@ -5,6 +5,7 @@ import { pods } from "#kube/builtin.ts";
 import { connect } from "#sdk/index.ts";
 import { checkOutRelease, releases } from "#test/support/releases.ts";
 import { expectAddOns, storeAddOns } from "#test/support/upgrade-add-ons.ts";
+import { expectSchedule, startSchedule } from "#test/support/upgrade-schedule.ts";
 import { acrossUpgrade } from "#test/support/upgrade-workflow.ts";
 import { inPod } from "../inside.ts";
 import {
@@ -25,7 +26,7 @@ const waiting = ["-n", platformNamespace, "--wait"];
 
 afterAll(() => installPlatform());
 
-describe.each(releases)("from $commit", ({ commit, hasAddOns }) => {
+describe.each(releases)("from $commit", ({ commit, hasAddOns, hasSchedule }) => {
   beforeAll(async () => {
     const checkout = await checkOutRelease(commit);
     script("long/release-image.sh", checkout, commit);
@@ -57,6 +58,14 @@ describe.each(releases)("from $commit", ({ commit, hasAddOns }) => {
     const metadata = { namespace, name: "gated" };
     await client.of(workflowRuns).create({ metadata, spec: acrossUpgrade });
     await until(client, workflowRuns, metadata, ({ status }) => status?.jobs?.gated?.phase === "Suspended");
+    const active = { namespace, name: "active" };
+    const steps = [
+      { name: "during", run: "echo during >>/tmp/steps; until [ -e /tmp/go ]; do sleep 0.2; done" },
+      { name: "after", run: 'echo after >>/tmp/steps; test "$(echo $(cat /tmp/steps))" = "during after"' },
+    ];
+    await client.of(workflowRuns).create({ metadata: active, spec: { jobs: { work: { "runs-on": "bash", steps } } } });
+    await until(client, workflowRuns, active, ({ status }) => status?.jobs?.work?.steps?.[0]?.phase === "Running");
+    if (hasSchedule) await startSchedule(client, namespace);
     await using cluster = await connect({ kubeconfig: inject("kubeconfig"), namespace });
     if (hasAddOns) await storeAddOns(cluster);
 
@@ -71,6 +80,9 @@ describe.each(releases)("from $commit", ({ commit, hasAddOns }) => {
     await inPod(old, "touch /tmp/go");
     const ended = await finished(client, running);
     expect(ended.status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: old.name });
+    const continued = await until(client, workflowRuns, active, (run) => !!run.status?.completionTime);
+    expect(continued.status?.phase, JSON.stringify(continued.status)).toBe("Succeeded");
+    if (hasSchedule) await expectSchedule(client, namespace);
 
     await untilGone(client, pods, old);
     const artifactInputs = (ended.status?.artifactRefs ?? []).map((ref) => ({ ref, path: "file" }));
