@@ -190,6 +190,11 @@ const workflow = {
     "A gate (approval step) is waiting to be resumed.",
     "Resume the gate with krt workflow resume or with a WorkflowAction.",
   ],
+  ApprovalTimedOut: ["No approver approved the gate before its deadline.", "Retry the run to ask for approval again."],
+  SubmitterUnknown: [
+    "The gate excludes the users who submitted the run or changed its inputs, but one of them was not recorded.",
+    "Check the webhook with krt doctor, and then start a new run.",
+  ],
   GateStopped: ["The gate (approval step) was stopped.", "See the status message for the cause."],
   TimedOut: ["The run exceeded spec.timeout.", "Increase spec.timeout, or make the jobs faster."],
   InvalidWorkflow: [
@@ -274,6 +279,10 @@ const action = {
   NothingToResume: [
     "The run is not suspended, and no gate is waiting.",
     "Select a gate that is waiting. If the run has not reached the gate yet, try again later.",
+  ],
+  ApprovalDenied: [
+    "The gate does not accept this approval.",
+    "See the status message for the cause, and ask one of the gate's approvers.",
   ],
   NothingToStop: ["No active gate matches the selector.", "Correct the selector, or omit it."],
   NothingToRetry: [

@@ -225,8 +225,35 @@ spec:
                         description: Makes the step a gate, which pauses the job until it is resumed.
                         type: object
                         properties:
+                          approvers:
+                            description: Restricts who may approve the gate. One approval opens it, and it never opens automatically.
+                            type: object
+                            properties:
+                              users:
+                                description: Kubernetes users who may approve the gate.
+                                type: array
+                                minItems: 1
+                                maxItems: 32
+                                x-kubernetes-list-type: atomic
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 512
+                              groups:
+                                description: Kubernetes groups whose members may approve the gate.
+                                type: array
+                                minItems: 1
+                                maxItems: 32
+                                x-kubernetes-list-type: atomic
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 512
+                              excludeSubmitter:
+                                description: If true, the user who submitted the run cannot approve the gate, and neither can a user who changed its inputs with a Retry.
+                                type: boolean
                           duration:
-                            description: Time after which the gate resumes automatically.
+                            description: Time after which the gate resumes automatically. A gate with `approvers` fails instead.
                             type: string
                             pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32

@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { annotations } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
-import { actions, persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { actions, persistentWorkspaces, runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { createClient } from "#kube/client.ts";
@@ -13,7 +14,7 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { StatusError } from "#kube/transport.ts";
 import { childMeta } from "#workflows/child-meta.ts";
 import { childWorkspace } from "#workflows/child-workspace.ts";
-import { localAdmission } from "./admission.ts";
+import { localAdmission, localMutation } from "./admission.ts";
 import { controllerUser, tokenUser } from "./identities.ts";
 
 const namespace = "default";
@@ -23,12 +24,13 @@ function arrange() {
   const api = createApiServer({
     crds: platformCrds(),
     admission: [localAdmission(() => client, clock)],
+    mutation: localMutation,
     clock,
     random: seededRandom(1),
   });
   const client: Client = createClient(memoryTransport(api, clock));
   const as = (user: typeof tokenUser) => createClient(memoryTransport(api.as(user), clock));
-  return { api, client, user: as(tokenUser), controller: as(controllerUser) };
+  return { api, client, as, user: as(tokenUser), controller: as(controllerUser) };
 }
 
 const owner: WorkflowRun = {
@@ -122,4 +124,31 @@ test("a missing Action is a warning for a Workflow, and an error for a WorkflowR
   const contentType = "application/merge-patch+json";
   const patched = await api.execute({ method: "PATCH", path: `${path}/workflows/ci`, body: changed, contentType });
   expect(patched.warnings).toEqual([]);
+});
+
+const stop = { metadata: { name: "stop", namespace }, spec: { workflowRef: { name: "w" }, action: "Stop" } };
+
+test("WorkflowActions and WorkflowRuns record their creator, who cannot be forged, changed or removed", async () => {
+  const { user, as } = arrange();
+  const forged = { username: "boss", groups: ["release"] };
+  const created = await user.of(workflowActions).create({ ...stop, spec: { ...stop.spec, requester: forged } });
+  expect(created.spec.requester).toEqual(tokenUser);
+  for (const requester of [forged, null]) {
+    const patched = await as(forged).of(workflowActions).patch(stop.metadata, { spec: { requester } });
+    expect(patched.spec.requester).toEqual(tokenUser);
+  }
+  const metadata = { ...owner.metadata, annotations: { [annotations.submitter]: "boss" } };
+  const run = await user.of(workflowRuns).create({ ...owner, metadata });
+  expect(run.metadata.annotations).toEqual({ [annotations.submitter]: tokenUser.username });
+});
+
+test("a user whose name or groups exceed the limits can still stop a run", async () => {
+  const recorded = async (user: typeof tokenUser) =>
+    (await arrange().as(user).of(workflowActions).create(stop)).spec.requester;
+  const [long, groups] = ["x".repeat(513), Array.from({ length: 600 }, (_, index) => `group-${index}`)];
+  expect(await recorded({ username: long })).toBeUndefined();
+  expect(await recorded({ username: "ann", groups: [long, ...groups] })).toEqual({
+    username: "ann",
+    groups: groups.slice(0, 512),
+  });
 });

@@ -1,14 +1,15 @@
 import { isKind } from "#api/crd/kinds.ts";
 import { formatFieldError } from "#api/field-error.ts";
 import type { KubeObject } from "#api/meta.ts";
-import type { AdmissionRequest, AdmissionRule, UserInfo, Violation } from "#apiserver/index.ts";
+import type { AdmissionRequest, AdmissionRule, MutationRule, UserInfo, Violation } from "#apiserver/index.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import type { Review } from "#webhook/check.ts";
 import { liveLookups } from "#webhook/lookups.ts";
+import { recordIdentity } from "#webhook/mutate.ts";
 import { review } from "#webhook/review.ts";
 import type { Verdict } from "#webhook/verdict.ts";
-import { controllerUser, systemUser } from "./identities.ts";
+import { controllerUser, systemUser, tokenUser } from "./identities.ts";
 
 /**
  * Runs the kruntimes admission rules in process. This is the code that the webhook serves on Kubernetes, and it makes the same
@@ -39,6 +40,16 @@ export function localAdmission(
     return [];
   }
 }
+
+/** Records the identities that gates use. `krt local run` and the gateway act for the token's user without sending the token. */
+export const localMutation: MutationRule = ({ kind, namespace, object, oldObject, userInfo = tokenUser, warn }) => {
+  if (kind !== "WorkflowRun" && kind !== "WorkflowAction") return [];
+  const create: Review = { operation: "CREATE", kind, namespace, object: object as KubeObject, requester: userInfo };
+  const request: Review = oldObject ? { ...create, operation: "UPDATE", oldObject } : create;
+  const { patch, warnings } = recordIdentity(request, controllerUser.username);
+  for (const text of warnings) warn(text);
+  return patch;
+};
 
 function violationsOf(verdict: Exclude<Verdict, { kind: "admitted" }>): readonly Violation[] {
   switch (verdict.kind) {

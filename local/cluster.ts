@@ -23,7 +23,7 @@ import { type ApiHandler, memoryTransport } from "#kube/in-process-transport.ts"
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { createReplicaSetController } from "#local/replicaset/index.ts";
-import { localAdmission } from "./admission.ts";
+import { localAdmission, localMutation } from "./admission.ts";
 import { localArchiveApi } from "./archive-api.ts";
 import { startLocalFunctions } from "./functions.ts";
 import { startLocalGateway } from "./gateway.ts";
@@ -126,6 +126,7 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
   const api = createApiServer({
     crds: platformCrds(),
     admission: [localAdmission(() => client, clock)],
+    mutation: localMutation,
     storage: state.storage,
     clock,
     random,

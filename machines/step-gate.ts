@@ -11,18 +11,25 @@ import * as moves from "./step-status.ts";
 import { awaitsTurn, finished, type RetryEvent, type TurnEvent, turnGuards } from "./work/step-turn.ts";
 import { failsToStart } from "./work/turn.ts";
 
+/** The facts about a gate that has approvers. */
+interface Restriction {
+  readonly excludesSubmitter: boolean;
+  /** Whether everyone who submitted the run or changed its inputs was recorded. */
+  readonly authorsAreKnown: boolean;
+}
+
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type StepGateEvent =
   | TurnEvent
   | RetryEvent
-  /** The job has reached the gate. `deadline` is when it resumes automatically (RFC 3339), and `message` explains the wait. */
-  | { type: "DUE"; deadline?: string; message?: string; now: number }
+  /** The job has reached the gate. `deadline` is when the wait ends (RFC 3339), and `message` explains the wait. */
+  | { type: "DUE"; deadline?: string; message?: string; restriction?: Restriction; now: number }
   /** The gate is due, but a value in its message does not exist. */
   | { type: "CANNOT_START"; reason: moves.CannotStartReason; message: string; now: number }
   /** The gate's duration has elapsed. `outputs` are the defaults. If one is missing, `message` names it instead. */
   | { type: "DEADLINE_PASSED"; outputs?: Record<string, string>; message: string; now: number }
-  /** A Resume WorkflowAction selected the gate. `outputs` are its final outputs. */
-  | { type: "RESUME"; outputs?: Record<string, string>; now: number }
+  /** A Resume WorkflowAction selected the gate. `outputs` are its final outputs, and `user` is the verified approver. */
+  | { type: "RESUME"; outputs?: Record<string, string>; user?: string; now: number }
   /** A Stop WorkflowAction selected the gate. `user` is its creator. */
   | { type: "FAIL"; reason: "GateStopped"; message: string; user?: string; now: number }
   /** The gate's job must stop. */
@@ -34,22 +41,38 @@ export interface StepGateContext {
 }
 
 /** Starts waiting, and records what the gate is waiting for. */
-function wait(fields: moves.StepFields, event: { deadline?: string; message?: string; now: number }): moves.StepFields {
-  const { deadline, message = "waiting to be resumed", now } = event;
+function wait(fields: moves.StepFields, event: Extract<StepGateEvent, { type: "DUE" }>): moves.StepFields {
+  const { deadline, message = "waiting to be resumed", restriction, now } = event;
+  const gate = { ...(deadline !== undefined && { deadline }), ...(restriction && { restricted: true }) };
   return {
     ...fields,
     attempt: 1,
     startTime: timestamp(now),
     reason: "WaitsForResume" satisfies Reason,
     message: clip(message),
-    ...(deadline !== undefined && { gate: { deadline } }),
+    ...(Object.keys(gate).length > 0 && { gate }),
   };
+}
+
+/** Opens the gate, and records who approved it. */
+function approve(fields: moves.StepFields, event: Extract<StepGateEvent, { type: "RESUME" }>): moves.StepFields {
+  const opened = moves.succeed(fields, event);
+  return event.user ? { ...opened, gate: { ...fields.gate, approvedBy: event.user } } : opened;
 }
 
 /** Fails the gate, and records who rejected it. */
 function reject(fields: moves.StepFields, event: Extract<StepGateEvent, { type: "FAIL" }>): moves.StepFields {
   const failed = moves.fail(fields, event);
-  return event.user ? { ...failed, gate: { ...fields.gate, rejectedBy: clip(event.user, 256) } } : failed;
+  return event.user ? { ...failed, gate: { ...fields.gate, rejectedBy: event.user } } : failed;
+}
+
+/** Fails the gate without its default outputs, which later steps could mistake for an answer. */
+function expire(fields: moves.StepFields, { now }: { now: number }): moves.StepFields {
+  return moves.fail(fields, {
+    reason: "ApprovalTimedOut",
+    message: "the gate was not approved before its deadline",
+    now,
+  });
 }
 
 /** The lifecycle of a gate, which is a step that waits for a Resume or for its deadline. */
@@ -62,6 +85,11 @@ export const stepGateMachine = setup({
   },
   guards: {
     ...turnGuards,
+    /** The gate excludes the users who submitted the run or changed its inputs, and one of them was not recorded. */
+    excludesUnknownUser: (_, { restriction }: { restriction?: Restriction }) =>
+      restriction?.excludesSubmitter === true && !restriction.authorsAreKnown,
+    /** The gate restricts who may approve it. */
+    hasApprovers: ({ context }) => context.status.gate?.restricted === true,
     /** Every output of the gate has a default value. */
     outputsHaveDefaults: (_, { outputs }: { outputs?: object }) => outputs !== undefined,
   },
@@ -76,12 +104,24 @@ export const stepGateMachine = setup({
       on: {
         TURN_SEEN: awaitsTurn,
         CANNOT_START: failsToStart(moves.fail),
-        DUE: {
-          target: "Suspended",
-          actions: write(wait),
-          description: "The job has reached the gate, which can now be resumed or stopped.",
-          meta: { writer: "controller", reason: "WaitsForResume" },
-        },
+        DUE: [
+          {
+            guard: { type: "excludesUnknownUser", params: ({ event }) => event },
+            target: "Failed",
+            actions: write(moves.fail, {
+              reason: "SubmitterUnknown",
+              message: "the gate has excludeSubmitter, but it is not known who submitted the run or changed its inputs",
+            }),
+            description: "No approval could be trusted, so the gate does not wait.",
+            meta: { writer: "controller", reason: "SubmitterUnknown" },
+          },
+          {
+            target: "Suspended",
+            actions: write(wait),
+            description: "The job has reached the gate, which can now be resumed or stopped.",
+            meta: { writer: "controller", reason: "WaitsForResume" },
+          },
+        ],
       },
     },
     Suspended: {
@@ -89,8 +129,8 @@ export const stepGateMachine = setup({
       on: {
         RESUME: {
           target: "Succeeded",
-          actions: write(moves.succeed),
-          description: "A Resume WorkflowAction selected the gate. Its outputs are recorded.",
+          actions: write(approve),
+          description: "A Resume WorkflowAction selected the gate. Its outputs and its approver are recorded.",
           meta: { writer: "controller" },
         },
         FAIL: {
@@ -106,6 +146,13 @@ export const stepGateMachine = setup({
           meta: { writer: "controller", reason: "Cancelled" },
         },
         DEADLINE_PASSED: [
+          {
+            guard: "hasApprovers",
+            target: "Failed",
+            actions: write(expire),
+            description: "A gate with approvers never opens automatically.",
+            meta: { writer: "controller", reason: "ApprovalTimedOut" },
+          },
           {
             guard: { type: "outputsHaveDefaults", params: ({ event }) => event },
             target: "Succeeded",
@@ -128,7 +175,10 @@ export const stepGateMachine = setup({
           ...finished,
           states: {
             Succeeded: { tags: ["terminal"], description: "The gate was resumed." },
-            Failed: { tags: ["terminal"], description: "The gate was stopped, or could not start waiting." },
+            Failed: {
+              tags: ["terminal"],
+              description: "The gate was stopped, was not approved in time, or could not start waiting.",
+            },
             Cancelled: { tags: ["terminal"], description: "The gate was cancelled because its job was stopping." },
             Skipped: { tags: ["terminal"], description: "The gate was skipped and never waited." },
           },

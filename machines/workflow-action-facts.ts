@@ -57,6 +57,12 @@ export interface Resume extends Gates {
   readonly waitingBelow: readonly string[];
 }
 
+export interface Denial extends Pick<Resume, "selector" | "suspended" | "now"> {
+  /** The number of matching gates that the user may approve. */
+  readonly approvable: number;
+  readonly message: string;
+}
+
 export interface GateOutputs {
   /** For each matching gate, the size of its outputs, or the error in the supplied values. */
   readonly gates: readonly ({ gate: string; bytes: number } | { message: string; causes: Cause[] })[];

@@ -17,6 +17,7 @@ export const actionFailureReasons = [
   "WorkflowCompleted",
   "WorkflowNotCompleted",
   "NothingToResume",
+  "ApprovalDenied",
   "NothingToStop",
   "NothingToRetry",
   "InvalidNodeFieldSelector",
@@ -47,6 +48,8 @@ export type WorkflowActionEvent =
   | ({ type: "STOP_REQUESTED" } & facts.Gates)
   /** The gates that a Resume selects, and whether the run is suspended. */
   | ({ type: "RESUME_REQUESTED" } & facts.Resume)
+  /** A Resume matches a gate that its user may not approve. */
+  | ({ type: "APPROVAL_DENIED" } & facts.Denial)
   /** The outputs that a Resume would give its gates. */
   | ({ type: "GATE_OUTPUTS_SEEN" } & facts.GateOutputs)
   /** The Workflow cannot use the inputs of a Retry. */
@@ -156,6 +159,9 @@ export const workflowActionMachine = setup({
     selectorMatchesNoGate: (_, { selector, matching }: facts.Gates) => selector !== "" && matching.length === 0,
     /** The run is not suspended, and no gate is waiting. */
     nothingIsSuspended: (_, { suspended, waiting }: facts.Resume) => !suspended && waiting.length === 0,
+    /** The Resume has a selector, or it would neither continue the run nor open another gate. */
+    needsDeniedGate: (_, { selector, suspended, approvable }: facts.Denial) =>
+      selector !== "" || (!suspended && approvable === 0),
     /** An output is missing, undeclared, not one of its options, or too large for the run's status. */
     anOutputIsInvalid: (_, outputs: facts.GateOutputs) => facts.outputsProblem(outputs) !== undefined,
     /** No job would run, and no output of the run uses a changed input. */
@@ -281,6 +287,13 @@ export const workflowActionMachine = setup({
             meta: { writer: "controller", reason: "NothingToResume" },
           },
         ],
+        APPROVAL_DENIED: {
+          guard: { type: "needsDeniedGate", params: ({ event }) => event },
+          target: "Failed",
+          actions: write(ended, { status: "False", reason: "ApprovalDenied" }),
+          description: "The user may not approve the gate, so no gate opens.",
+          meta: { writer: "controller", reason: "ApprovalDenied" },
+        },
         GATE_OUTPUTS_SEEN: {
           guard: { type: "anOutputIsInvalid", params: ({ event }) => event },
           target: "Failed",

@@ -1,4 +1,4 @@
-import type { AppliedAction, JobStatus, Trigger } from "#api/kinds/workflow-run.ts";
+import type { ActionHistoryEntry, AppliedAction, JobStatus, Trigger } from "#api/kinds/workflow-run.ts";
 import type { OutputsFailedReason } from "./job-status.ts";
 import type { ParentEnding } from "./workflow-run-parent.ts";
 import type * as moves from "./workflow-run-status.ts";
@@ -60,7 +60,7 @@ export type WorkflowRunEvent =
       now: number;
     }
   /** The results of the WorkflowActions that this reconcile processed, to be stored together with their effects. */
-  | { type: "RECORD_ACTIONS"; records: readonly AppliedAction[] }
+  | { type: "RECORD_ACTIONS"; records: readonly AppliedAction[]; history?: readonly ActionHistoryEntry[] }
   /** A live read has confirmed that these WorkflowActions have their status written or were deleted. */
   | { type: "FORGET_ACTIONS"; uids: readonly string[] }
   /** A running job is waiting for its workspace. */

@@ -1,7 +1,9 @@
 /** The status updates of a WorkflowRun's transitions, as pure functions from the old fields to the new fields. */
+
 import { type ConditionState, findCondition, setCondition } from "#api/conditions.ts";
 import { jsonEqual } from "#api/json.ts";
 import type {
+  ActionHistoryEntry,
   AppliedAction,
   ConcurrencyStatus,
   JobStatus,
@@ -13,6 +15,7 @@ import type { Reason } from "#api/reasons.ts";
 import { parseTime, timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { jobResultsOf, waitOf } from "#api/workflow-summary.ts";
+import { addToActionHistory } from "./action-history.ts";
 import { isBad, progressOf } from "./derive.ts";
 import { jobMachine, jobStatus, newJob, restoreJob } from "./job.ts";
 import { type CancelReason, cancelReasons } from "./job-status.ts";
@@ -203,9 +206,12 @@ export function retry(
 /** Records the results of WorkflowActions before their status is updated. */
 export function record(
   fields: WorkflowRunFields,
-  { records }: { records: readonly AppliedAction[] },
+  { records, history = [] }: { records: readonly AppliedAction[]; history?: readonly ActionHistoryEntry[] },
 ): WorkflowRunFields {
-  return { ...fields, appliedActions: [...(fields.appliedActions ?? []), ...records] };
+  return {
+    ...history.reduce(addToActionHistory, fields),
+    appliedActions: [...(fields.appliedActions ?? []), ...records],
+  };
 }
 
 /** Returns whether {@link forgetActions} would remove any record. */

@@ -1,6 +1,7 @@
 import type { HttpAnswer, HttpRequest } from "#process/http-server.ts";
 import { MalformedReviewError, patchResponse, readReview } from "./admission-review.ts";
 import type { Review } from "./check.ts";
+import { recordRequester } from "./requester.ts";
 import { type Mutation, recordSubmitter } from "./submitter.ts";
 
 type Route = (request: Pick<HttpRequest, "body">) => HttpAnswer;
@@ -13,13 +14,17 @@ type Route = (request: Pick<HttpRequest, "body">) => HttpAnswer;
  */
 export function mutatingRoutes(controller: string): Record<"POST /submitter" | "POST /trim", Route> {
   return {
-    "POST /submitter": route((review) => recordSubmitter(review, controller)),
+    "POST /submitter": route((review) => recordIdentity(review, controller)),
     "POST /trim": route((review) => {
       const { patch, warnings } = recordSubmitter(review, controller);
       return { patch: [...trimManagedFields(review), ...patch], warnings };
     }),
   };
 }
+
+/** Returns the changes that record who made a request. */
+export const recordIdentity = (review: Review, controller: string): Mutation =>
+  review.kind === "WorkflowAction" ? recordRequester(review) : recordSubmitter(review, controller);
 
 function route(mutate: (review: Review) => Mutation): Route {
   return ({ body }) => {

@@ -1,5 +1,5 @@
 /**
- * Records the submitter of each object that leads to Runs, so that the scheduler can share slots fairly.
+ * Records the submitter of each object that leads to Runs, for fair sharing and for gates that exclude the submitter.
  * This webhook may be skipped when it is unavailable, so it is the chart's submitter policy that rejects forged values.
  */
 import { kinds } from "#api/crd/kinds.ts";

@@ -1,7 +1,7 @@
 import type { FieldError } from "#api/field-error.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { GithubCaller, WorkflowGithub } from "#api/kinds/github.ts";
-import type { JobBatch, JobSpec } from "#api/kinds/job.ts";
+import type { Approvers, JobBatch, JobSpec } from "#api/kinds/job.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
@@ -60,7 +60,8 @@ export interface GateOutput {
 /** A step that waits for a Resume. */
 export interface GateWork {
   readonly kind: "gate";
-  /** Milliseconds after which the gate resumes automatically. If absent, it waits indefinitely. */
+  readonly approvers?: Approvers;
+  /** Milliseconds after which the gate resumes, or fails if it has approvers. If absent, it waits indefinitely. */
   readonly durationMs?: number;
   readonly message?: Template;
   readonly outputs: ReadonlyMap<string, GateOutput>;

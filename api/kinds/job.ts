@@ -1,5 +1,6 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { maxInlineItemsBytes, maxItems, maxParallelism } from "../batch-limits.ts";
+import { maxIdentityLength } from "../identity.ts";
 import { AnyValue, AtomicList, Duration, Enum, MapOf, Opaque, WorkingPath } from "../schema.ts";
 import { itemSettings } from "./chunk.ts";
 import { Limits } from "./limits.ts";
@@ -10,6 +11,26 @@ export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
 /** An unsupported GitHub Actions key. It is declared so that it survives pruning and admission can reject it. */
 const foreign = () =>
   Type.Optional(AnyValue({ description: "Not supported. An object that sets this field is rejected." }));
+
+const Identities = (description: string) =>
+  Type.Optional(
+    AtomicList(Type.String({ minLength: 1, maxLength: maxIdentityLength }), { description, minItems: 1, maxItems: 32 }),
+  );
+
+const Approvers = Type.Object(
+  {
+    users: Identities("Kubernetes users who may approve the gate."),
+    groups: Identities("Kubernetes groups whose members may approve the gate."),
+    excludeSubmitter: Type.Optional(
+      Type.Boolean({
+        description:
+          "If true, the user who submitted the run cannot approve the gate, and neither can a user who changed its inputs with a Retry.",
+      }),
+    ),
+  },
+  { description: "Restricts who may approve the gate. One approval opens it, and it never opens automatically." },
+);
+export type Approvers = Static<typeof Approvers>;
 
 const Expression = (description: string, maxLength = 8192) => Type.String({ description, maxLength });
 /** Values can be numbers and booleans, so that `PORT: 8080` works. */
@@ -137,7 +158,10 @@ export const StepSpec = Type.Object(
     suspend: Type.Optional(
       Type.Object(
         {
-          duration: Type.Optional(Duration("Time after which the gate resumes automatically.")),
+          approvers: Type.Optional(Approvers),
+          duration: Type.Optional(
+            Duration("Time after which the gate resumes automatically. A gate with `approvers` fails instead."),
+          ),
           message: Type.Optional(
             Type.String({ description: "Message that explains what the gate is waiting for.", maxLength: 1024 }),
           ),

@@ -1,6 +1,8 @@
 import { type Static, Type } from "@sinclair/typebox";
+import { maxIdentityLength, maxRequesterGroups } from "../identity.ts";
 import type { Resource } from "../meta.ts";
 import {
+  AtomicList,
   Causes,
   Conditions,
   Enum,
@@ -121,6 +123,23 @@ export const WorkflowActionSpec = Type.Object(
         },
       ),
     ),
+    requester: Type.Optional(
+      Type.Object(
+        {
+          username: Type.String({ description: "Name of the user.", minLength: 1, maxLength: maxIdentityLength }),
+          groups: Type.Optional(
+            AtomicList(Type.String({ maxLength: maxIdentityLength }), {
+              description: "Groups of the user.",
+              maxItems: maxRequesterGroups,
+            }),
+          ),
+        },
+        {
+          description:
+            "The authenticated user who created the WorkflowAction. The webhook sets this field, and it cannot be forged or changed. It is absent if the webhook was unavailable.",
+        },
+      ),
+    ),
   },
   {
     description: "A request to the workflow controller.",
@@ -140,7 +159,7 @@ export const WorkflowActionSpec = Type.Object(
         message: "retry is only valid when action is Retry",
         fieldPath: ".retry",
       },
-      ...immutable("workflowRef", "action", "resume", "stop", "retry"),
+      ...immutable("workflowRef", "action", "resume", "stop", "retry", "requester"),
     ],
   },
 );

@@ -1,4 +1,5 @@
 import { CloneType, type Static, Type } from "@sinclair/typebox";
+import { maxIdentityLength } from "../identity.ts";
 import type { Resource } from "../meta.ts";
 import {
   AtomicList,
@@ -108,6 +109,14 @@ const continued = (what: string, group: string) =>
     }),
   );
 
+const verifiedUser = (what: string) =>
+  Type.Optional(
+    Type.String({
+      description: `Authenticated user who ${what}. Not set if the user is unknown.`,
+      maxLength: maxIdentityLength,
+    }),
+  );
+
 const nestedStep = {
   name: Type.String({ description: "Name of the step.", maxLength: 63 }),
   phase: Enum(stepPhases, { description: "Current phase of the step." }),
@@ -146,11 +155,13 @@ export const StepStatus = Type.Object({
   gate: Type.Optional(
     Type.Object(
       {
-        deadline: Type.Optional(Time("Time at which the gate resumes automatically.")),
+        deadline: Type.Optional(Time("Time at which the gate resumes automatically, or fails if it is restricted.")),
+        restricted: Type.Optional(Type.Boolean({ description: "True if the gate has `approvers`." })),
+        approvedBy: verifiedUser("approved the gate"),
         rejectedBy: Type.Optional(
           Type.String({
-            description: "User who rejected the gate, as reported by that user's client.",
-            maxLength: 256,
+            description: "User who rejected the gate. A name that only the client reported ends with `(unverified)`.",
+            maxLength: maxIdentityLength,
           }),
         ),
       },
@@ -306,6 +317,23 @@ export type ConcurrencyStatus = Static<typeof ConcurrencyStatus>;
  */
 export const maxAppliedActions = 32;
 
+/** The maximum number of entries in `status.actionHistory`. */
+export const maxActionHistory = 64;
+
+/** The maximum number of names in `status.inputsChangedBy`. Further users are recorded as unknown. */
+export const maxInputAuthors = 32;
+
+const ActionHistoryEntry = Type.Object({
+  name: Type.String({ description: "Name of the WorkflowAction.", maxLength: 253 }),
+  action: Type.String({ description: "Action that was applied.", maxLength: 63 }),
+  user: verifiedUser("created the WorkflowAction"),
+  at: Time("Time at which the WorkflowAction was applied."),
+  attempt: Type.Integer({ description: "Attempt of the run. For a Retry, this is the new attempt.", minimum: 1 }),
+  gates: Type.Optional(Type.String({ description: "Gates that were approved or rejected.", maxLength: 512 })),
+  changedInputs: Type.Optional(Type.Boolean({ description: "True if a Retry changed the value of an input." })),
+});
+export type ActionHistoryEntry = Static<typeof ActionHistoryEntry>;
+
 /** The maximum number of entries in the stored `status.jobs`. A run with more jobs and instances has `status.jobDetails`. */
 export const maxListedJobs = 320;
 
@@ -399,6 +427,20 @@ export const WorkflowRunStatus = Type.Object(
           maxItems: maxAppliedActions,
         },
       ),
+    ),
+    actionHistory: Type.Optional(
+      AtomicList(ActionHistoryEntry, {
+        description:
+          "The most recent WorkflowActions that changed the run, oldest first. If the list is full, entries that only suspended or resumed the run are removed first.",
+        maxItems: maxActionHistory,
+      }),
+    ),
+    inputsChangedBy: Type.Optional(
+      AtomicList(Type.String({ maxLength: maxIdentityLength }), {
+        description:
+          "Users who have changed an input with a Retry. `<unknown>` represents users who were not recorded.",
+        maxItems: maxInputAuthors + 1,
+      }),
     ),
     restoredFrom: Type.Optional(
       Type.Object(

@@ -281,7 +281,7 @@ agent:
 # ValidatingAdmissionPolicies, which the API server enforces.
 policies:
   # Installs the policies that restrict which component can make each status change. For example, an agent can only update the
-  # Runs on its own Pod.
+  # Runs on its own Pod. The policies that protect who submitted or approved a WorkflowRun are always installed.
   enabled: true
   # Requires a user who creates a WorkflowAction to have the matching verb (`suspend`, `resume`, `stop`, `terminate` or `retry`)
   # on the WorkflowRun.

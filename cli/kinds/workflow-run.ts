@@ -1,9 +1,11 @@
 /** The verbs that differ for WorkflowRuns. */
 
 import { isFromArchive } from "#api/archive-api.ts";
+import { unknownUser } from "#api/identity.ts";
 import { kindRecords } from "#api/kind-records.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { RunLogOptions } from "#sdk/logs/logs.ts";
+import { printable } from "#sdk/text.ts";
 import { renderTree } from "#sdk/workflows/tree.ts";
 import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
 import type { ClusterContext } from "../cluster/context.ts";
@@ -12,7 +14,7 @@ import { readFailureLines } from "../cluster/workflow-failures.ts";
 import { readGateLines } from "../cluster/workflow-gates.ts";
 import { showWorkflowLogs } from "../cluster/workflow-logs.ts";
 import type { ExitCode } from "../exit-codes.ts";
-import { describeObject, section } from "../output/describe.ts";
+import { describeObject, section, table } from "../output/describe.ts";
 import type { VerbFlags } from "./types.ts";
 
 export const logs = (
@@ -25,7 +27,16 @@ export const logs = (
 export const describe = async (run: WorkflowRun, cluster: ClusterContext): Promise<string[]> => [
   ...describeObject(kindRecords.workflowruns, run, cluster.clock.now()),
   ...section("Jobs", await treeLines(run, {}, cluster)),
+  ...section("Actions", actionLines(run)),
 ];
+
+function actionLines({ status }: WorkflowRun): string[] {
+  const rows = (status?.actionHistory ?? []).map(
+    ({ at, attempt, action, user = unknownUser, gates = "", changedInputs }) =>
+      [at.replace(/\.\d+/, ""), String(attempt), action, user, changedInputs ? "changed inputs" : gates].map(printable),
+  );
+  return table(["TIME", "ATTEMPT", "ACTION", "USER", "DETAILS"], rows);
+}
 
 /** Returns the tree of a run's jobs, followed by its waiting gates and its failures. */
 export async function treeLines(run: WorkflowRun, { expand }: VerbFlags, cluster: ClusterContext): Promise<string[]> {

@@ -28,6 +28,9 @@ export function answerGates(deps: GatePromptDeps, signal: AbortSignal): void {
   watchGates(ask, { client: cluster.client, clock: env.clock, random: env.random, logger }, signal);
 }
 
+/** After these rejections, the gate is still waiting. */
+const reasonsToAskAgain = ["InvalidOutputParameters", "ApprovalDenied"];
+
 async function answer(gate: Gate, deps: GatePromptDeps, signal: AbortSignal): Promise<void> {
   const { cluster, display, env } = deps;
   const { name, namespace = "" } = gate.run.metadata;
@@ -48,7 +51,7 @@ async function answer(gate: Gate, deps: GatePromptDeps, signal: AbortSignal): Pr
       ));
     } catch (error) {
       if (signal.aborted) return;
-      if (!(error instanceof ActionError && error.reason === "InvalidOutputParameters")) throw error;
+      if (!(error instanceof ActionError && reasonsToAskAgain.includes(error.reason ?? ""))) throw error;
       display.note(error.message);
     }
   }

@@ -22,7 +22,7 @@ export function retryArchived(
   now: number,
 ): { readonly rejection: AppliedAction | undefined; readonly status: WorkflowRunStatus } {
   const run = { ...archived, status: inheritedStatus(archived) };
-  const { snapshot, taken, answers } = drain(restoreWorkflowRun(run.status), [action], {
+  const { snapshot, taken, answers, history } = drain(restoreWorkflowRun(run.status), [action], {
     run,
     // A summary of the jobs does not show which of them must run again.
     ...(plan && !hasLostJobs(archived) && { plan }),
@@ -33,7 +33,7 @@ export function retryArchived(
     budget: new Budget(run.status),
     now,
   });
-  const recorded = step(workflowRunMachine, snapshot, { type: "RECORD_ACTIONS", records: answers }).snapshot;
+  const recorded = step(workflowRunMachine, snapshot, { type: "RECORD_ACTIONS", records: answers, history }).snapshot;
   return {
     rejection: answers.find(({ outcome }) => outcome === "Failed"),
     status: withHistory("WorkflowRun", run, workflowRunStatus(recorded), taken, now),

@@ -74,6 +74,7 @@ export function* advancing(gathered: Seen, { now, hasPassed }: PassTime): Work<A
   );
   const drained = drain(informed.snapshot, pending, {
     run: seen.run,
+    root: seen.root,
     ...(plan !== undefined && { plan }),
     isGraphUnavailable: seen.source.kind === "unavailable",
     ...(seen.heldBy !== undefined && { heldBy: seen.heldBy }),
@@ -101,11 +102,11 @@ export function* advancing(gathered: Seen, { now, hasPassed }: PassTime): Work<A
     },
   });
   for (const effect of settled.effects) add(effect);
-  const { answers, applied } = drained;
+  const { answers, applied, history } = drained;
   // Record all of them for a replay after a crash. An action that changed nothing might change something when it is replayed.
   const recorded =
     settled.snapshot !== before && answers.length > 0
-      ? step(workflowRunMachine, settled.snapshot, { type: "RECORD_ACTIONS", records: answers }).snapshot
+      ? step(workflowRunMachine, settled.snapshot, { type: "RECORD_ACTIONS", records: answers, history }).snapshot
       : settled.snapshot;
   const taken = [...informed.taken, ...drained.taken, ...settled.taken];
   const status = withHistory("WorkflowRun", seen.run, workflowRunStatus(recorded), taken, now);

@@ -242,7 +242,7 @@ export function createWorkflowRunController(
       inbox,
       runs: await find(run, neededRuns, namedRuns(run), informers.runs, runClient),
       workspaces: await find(run, ownWorkspaces, namedWorkspaces(run), informers.workspaces, workspaceClient),
-      ...(parent !== undefined && { parent }),
+      ...(parent !== undefined && { parent, root: family.rootOf(parent) }),
       ...(holder !== undefined && { heldBy: holder.metadata.name }),
       waitingBelow: () => [...family.below(run)].filter(waitsForResume).map(({ metadata }) => metadata.name),
       children: await find(run, ownChildren, namedChildren(run), informers.workflowRuns, workflowRunClient),

@@ -18,6 +18,8 @@ export interface Family {
    * Returns the run that this run is a job of. Also returns undefined if that run was deleted and garbage collection is pending.
    */
   parentOf(run: KubeObject): WorkflowRun | undefined;
+  /** Returns the highest ancestor that exists, or the run itself. */
+  rootOf(run: WorkflowRun): WorkflowRun;
   /**
    * Returns the nearest ancestor that is suspended or whose end is still propagating. Nothing starts below that ancestor. An
    * ancestor that is ending overrides the ancestors above it.
@@ -33,12 +35,16 @@ export interface Family {
 
 /** @returns the relationships between WorkflowRuns, according to the caches */
 export function familyOf({ workflowRuns: cache }: Pick<Informers, "workflowRuns">): Family {
-  return { parentOf, holderOf: (run) => holderOf(run, 1), below: (run) => below(run, 1), relativesOf };
+  return { parentOf, rootOf, holderOf: (run) => holderOf(run, 1), below: (run) => below(run, 1), relativesOf };
 
-  function relativesOf(run: WorkflowRun): WorkflowRun[] {
+  function rootOf(run: WorkflowRun): WorkflowRun {
     let root = run;
     for (let level = 1; level < maxLevels; level++) root = parentOf(root) ?? root;
-    return withCalled(root, 1).filter(({ metadata }) => metadata.uid !== run.metadata.uid);
+    return root;
+  }
+
+  function relativesOf(run: WorkflowRun): WorkflowRun[] {
+    return withCalled(rootOf(run), 1).filter(({ metadata }) => metadata.uid !== run.metadata.uid);
   }
 
   function withCalled(run: WorkflowRun, level: number): WorkflowRun[] {

@@ -50,6 +50,8 @@ export interface Seen {
   readonly inbox: Inbox;
   /** The run that this run is a job of. */
   readonly parent?: WorkflowRun;
+  /** The top-level run, if this run has a parent. */
+  readonly root?: WorkflowRun;
   /** The name of the suspended ancestor. Nothing starts in this run until that ancestor is resumed. */
   readonly heldBy?: string;
   /** The events that are due for its concurrency group memberships. */

@@ -1,8 +1,9 @@
 /** Decides what one `on.schedule` entry requires now, following the rules of a CronJob. This module is pure. */
 
+import { scheduleSubmitter } from "#api/identity.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { labels } from "#api/labels.ts";
+import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { labelValue, scheduledRunName } from "#api/names.ts";
 import { parseTime } from "#api/time.ts";
@@ -46,6 +47,7 @@ export function decide(
     metadata: {
       name,
       namespace: metadata.namespace ?? "",
+      annotations: { [annotations.submitter]: scheduleSubmitter },
       labels: { [labels.workflow]: labelValue(metadata.name), [labels.schedule]: `${index}` },
     },
     spec: { workflowRef: { name: metadata.name }, ...(inputs && { inputs }) },

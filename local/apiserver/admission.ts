@@ -40,6 +40,9 @@ export type AdmissionRule = (
   request: AdmissionRequest,
 ) => readonly Violation[] | undefined | Promise<readonly Violation[] | undefined>;
 
+/** Runs before schema validation, like a mutating webhook, and returns a JSON Patch. It does not see writes to subresources. */
+export type MutationRule = (request: AdmissionRequest) => readonly object[];
+
 /**
  * Runs all rules. If they are all synchronous, so is this call, and nothing can change between the decision and the write.
  *

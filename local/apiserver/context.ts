@@ -1,5 +1,5 @@
 import type { Clock, Random } from "#kube/ports.ts";
-import type { AdmissionRule } from "./admission.ts";
+import type { AdmissionRule, MutationRule } from "./admission.ts";
 import type { Registry } from "./registry.ts";
 import type { Change, Storage, StorageKey } from "./storage.ts";
 import type { Draft, StoredObject } from "./types.ts";
@@ -14,6 +14,7 @@ export interface Context {
   readonly clock: Clock;
   readonly random: Random;
   readonly admission: readonly AdmissionRule[];
+  readonly mutation?: MutationRule | undefined;
   /** The number of unread events at which a watch is closed. */
   readonly watchBuffer: number;
   put(resource: string, draft: Draft): StoredObject;

@@ -14,7 +14,7 @@
  * - Deleting a collection ignores `limit`, and one change history serves both watches and pagination.
  */
 
-export type { AdmissionRequest, AdmissionRule, Violation } from "./admission.ts";
+export type { AdmissionRequest, AdmissionRule, MutationRule, Violation } from "./admission.ts";
 export type { Counters } from "./counters.ts";
 export type { CustomResourceDefinition } from "./crd/types.ts";
 export type { Fault, FaultHooks, FaultRequest, WatchEventFault, WatchInfo } from "./faults.ts";

@@ -2,7 +2,7 @@ import type { ApiHandler } from "#kube/in-process-transport.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { TransportError } from "#kube/transport.ts";
-import type { AdmissionRule } from "./admission.ts";
+import type { AdmissionRule, MutationRule } from "./admission.ts";
 import { createBackground } from "./background.ts";
 import type { ChangeListener, Context } from "./context.ts";
 import { type Counters, createCounters } from "./counters.ts";
@@ -36,6 +36,7 @@ export interface ApiServerOptions {
   readonly crds: readonly CustomResourceDefinition[];
   /** Run on every write, after schema validation. */
   readonly admission?: readonly AdmissionRule[];
+  readonly mutation?: MutationRule;
   readonly clock: Clock;
   readonly random: Random;
   /** Changes of each resource that a watch or a paged list can still resume from; default 1000. */
@@ -83,6 +84,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     clock,
     random,
     admission: options.admission ?? [],
+    mutation: options.mutation,
     watchBuffer: options.watchBuffer ?? 1000,
     put(resource, draft) {
       const change = storage.put(resource, draft);

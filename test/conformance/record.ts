@@ -2,6 +2,8 @@
  * `npm run record` re-records the API requests of kubectl and the kruntimes components. kubectl uses an otherwise idle server,
  * so that its recordings depend only on the commands. The components process Runs and a workflow.
  */
+import { tokenUser } from "#local/identities.ts";
+import { annotations } from "#api/labels.ts";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -73,7 +75,10 @@ async function recordComponents(stateDirectory: string): Promise<void> {
   recordings.push(recorder.recording("a Run succeeds"));
 
   const job = (run: string) => ({ "runs-on": "bash", steps: [{ name: "one", run }] });
-  await client.of(workflowRuns).create(workflowRun("flow", { a: job("true"), b: { ...job("true"), needs: ["a"] } }));
+  const flow = workflowRun("flow", { a: job("true"), b: { ...job("true"), needs: ["a"] } });
+// A replay has no admission, so the request already has the annotation that admission would add.
+const metadata = { ...flow.metadata, annotations: { [annotations.submitter]: tokenUser.username } };
+await client.of(workflowRuns).create({ ...flow, metadata });
   await until(
     client,
     workflowRuns,

@@ -39,11 +39,11 @@ beforeAll(async () => {
     ["a", "b", "c"].every((id) => status?.jobs?.[id]?.phase === "Suspended"),
   );
   await cluster.create(workflowActions, {
-    metadata: { name: "no", namespace, annotations: { [annotations.creator]: "<i>ann</i>" } },
+    metadata: { name: "no", namespace, annotations: { [annotations.creator]: "ann" } },
     spec: {
       workflowRef: { name: "denied" },
       action: "Stop",
-      stop: { nodeFieldSelector: "step=ask", message: "not today" },
+      stop: { nodeFieldSelector: "step=ask", message: "<i>not</i> today" },
     },
   });
 });
@@ -75,7 +75,7 @@ test("a rejected gate names the user", async () => {
   const page = await open("workflowruns/denied/a/ask");
   await page.getByText("1/4 jobs, 3 failed").waitFor();
   for (const name of ["Failures", "Job a"])
-    await page.getByRole("region", { name }).getByText("rejected by <i>ann</i>: not today").first().waitFor();
+    await page.getByRole("region", { name }).getByText("rejected by krt-local: <i>not</i> today").first().waitFor();
 });
 
 /** Opens a page with 100 jobs, and returns ways to measure its graph. */

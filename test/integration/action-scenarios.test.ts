@@ -1,4 +1,5 @@
 /** Tests how actions that krt submits affect running programs and the waiting client. */
+import { tokenUser } from "#local/identities.ts";
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
@@ -145,7 +146,7 @@ test.each(flags)("krt workflow %s: every flag reaches the server", async (line, 
   expect(code).toBe(0);
   const [, name = ""] = /\(WorkflowAction (\S+)\)/.exec(out) ?? [];
   const action = await cluster.get(workflowActions, name);
-  expect(action.spec).toEqual({ workflowRef: { name: "flags", uid: run.metadata.uid }, ...spec });
+  expect(action.spec).toEqual({ workflowRef: { name: "flags", uid: run.metadata.uid }, requester: tokenUser, ...spec });
   // The requester, as the cluster identifies them.
   expect(action.metadata.labels).toEqual({
     "workflows.kruntimes.io/workflow-run": "flags",

@@ -2,6 +2,7 @@ import { parseDuration } from "#api/duration.ts";
 import type { StepSpec } from "#api/kinds/job.ts";
 import { checkDuration } from "#api/validation/duration.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { approverErrors } from "../approvers.ts";
 import { compileTemplate } from "../expressions/compile.ts";
 import type { Scope } from "../expressions/scopes.ts";
 import { type FieldError, listOf, under } from "../field-error.ts";
@@ -52,9 +53,12 @@ function compileGate(spec: NonNullable<StepSpec["suspend"]>, scope: Scope, step:
         invalid(under(at, "options"), "the list of options is empty", "List at least one value, or remove options."),
       );
   }
+  const { approvers } = spec;
+  if (approvers !== undefined) errors.push(...approverErrors(approvers, under(path, "approvers")));
   const durationMs = parseDuration(spec.duration);
   const work: GateWork = {
     kind: "gate",
+    ...(approvers && { approvers }),
     ...(durationMs === undefined ? {} : { durationMs }),
     ...(message === undefined ? {} : { message: message.template }),
     outputs: new Map(Object.entries(spec.outputs ?? {})),

@@ -65,7 +65,8 @@ function Gate({ job, step, mayAct }: Props) {
       </div>
       {step.gate?.deadline !== undefined && (
         <p class="dim">
-          This gate opens automatically at <At time={step.gate.deadline} />, using the default values.
+          This gate {step.gate.restricted ? "fails" : "opens automatically"} at <At time={step.gate.deadline} />,{" "}
+          {step.gate.restricted ? "unless an approver resumes it" : "using the default values"}.
         </p>
       )}
       <form id={formId} class="fields" onSubmit={open}>

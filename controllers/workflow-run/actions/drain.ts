@@ -1,11 +1,12 @@
 import type { WorkflowAction, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
-import type { AppliedAction } from "#api/kinds/workflow-run.ts";
+import type { ActionHistoryEntry, AppliedAction } from "#api/kinds/workflow-run.ts";
 import { timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { rejectionOf } from "#controllers/workflow-action/index.ts";
 import type { TakenTransition } from "#machines/lib/settle.ts";
 import { clip } from "#machines/lib/text.ts";
 import type { WorkflowRunSnapshot } from "#machines/workflow-run.ts";
+import { listOf } from "#workflows/field-error.ts";
 import { requestObservers } from "./observe-request.ts";
 import { type ActionRequest, type Applied, type ApplyContext, requestOf } from "./request.ts";
 import { resume } from "./resume.ts";
@@ -21,6 +22,8 @@ export interface Drained {
   readonly answers: readonly AppliedAction[];
   /** The actions that changed the run. */
   readonly applied: readonly AppliedAction[];
+  /** The same actions, as entries for `status.actionHistory`. */
+  readonly history: readonly ActionHistoryEntry[];
 }
 
 const verbs: Readonly<Record<WorkflowActionVerb, (request: ActionRequest) => Applied>> = {
@@ -43,6 +46,7 @@ export function drain(
   const answers: AppliedAction[] = [];
   const applied: AppliedAction[] = [];
   const taken: TakenTransition[] = [];
+  const history: ActionHistoryEntry[] = [];
   let current = snapshot;
   for (const action of actions) {
     // Actions stay in order, so the later actions wait too.
@@ -67,13 +71,28 @@ export function drain(
     answers.push(answer);
     if (result.snapshot === current) continue;
     applied.push(answer);
+    history.push(historyEntry(request, result));
     taken.push(...result.taken);
     const isReopened = current.hasTag("terminal");
     current = result.snapshot;
     // A write may reopen the run or advance it, but not both. Actions after a Retry wait for the next pass.
     if (isReopened) break;
   }
-  return { snapshot: current, taken, answers, applied };
+  return { snapshot: current, taken, answers, applied, history };
+}
+
+function historyEntry({ action, rerun, now }: ActionRequest, { snapshot, gates = [] }: Applied): ActionHistoryEntry {
+  const { requester } = action.spec;
+  const planned = rerun();
+  return {
+    name: action.metadata.name,
+    action: action.spec.action,
+    ...(requester && { user: requester.username }),
+    at: timestamp(now),
+    attempt: snapshot.context.status.attempt ?? 1,
+    ...(gates.length > 0 && { gates: clip(listOf(gates.map(({ node }) => node.name)), 512) }),
+    ...(planned?.ok && planned.changed.size > 0 && { changedInputs: true }),
+  };
 }
 
 /** Actions on gates and Retry actions cannot be evaluated without the graph. */

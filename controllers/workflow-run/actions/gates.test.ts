@@ -108,14 +108,14 @@ test("a rejected gate and a stopped run name the user, and the failed job counts
   await world.run("ci", { deploy: deploy(okByDefault), a: job(["one"]) });
   const by = (user: string) => ({ annotations: { [annotations.creator]: user } });
   await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "step=approve", message: "not today" } }, by("ann"));
-  expect(await stepOf("deploy")).toMatchObject({ message: "not today", gate: { rejectedBy: "ann" } });
+  expect(await stepOf("deploy")).toMatchObject({ message: "not today", gate: { rejectedBy: "ann (unverified)" } });
   expect(await world.status("ci")).toMatchObject({
     progress: "1/2",
     jobResults: "0/2, 1 failed",
-    jobs: { deploy: { message: expect.stringContaining("rejected by ann: not today") } },
+    jobs: { deploy: { message: expect.stringContaining("rejected by ann (unverified): not today") } },
   });
   await world.ask("ci", "Stop", {}, by("bo"));
-  expect((await world.status("ci")).message).toBe("stopped by bo");
+  expect((await world.status("ci")).message).toBe("stopped by bo (unverified)");
 });
 
 test("a Stop with a selector fails the gate with its message, and the usual failure rules apply", async () => {

@@ -1,7 +1,10 @@
+import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+import { parseTime } from "#api/time.ts";
 import { jobMachine, jobStatus, restoreJob } from "#machines/job.ts";
 import { step } from "#machines/lib/settle.ts";
 import { restoreStepGate, type StepGateEvent, stepGateMachine, stepGateStatus } from "#machines/step-gate.ts";
 import { type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run.ts";
+import { whyNotApprover } from "#workflows/approvers.ts";
 import { planOf } from "#workflows/matrix.ts";
 import type { Node } from "#workflows/node-field-selector.ts";
 import { type GateWork, gateOf, stepsOf, type WorkflowPlan } from "#workflows/plan.ts";
@@ -14,6 +17,8 @@ export interface ActiveGate {
   readonly index: number;
   readonly work: GateWork;
   readonly node: Node;
+  /** RFC 3339. */
+  readonly deadline: string | undefined;
 }
 
 /** Returns the waiting gates of a run, in graph order. */
@@ -25,13 +30,26 @@ export function activeGates({ context }: WorkflowRunSnapshot, plan: WorkflowPlan
     for (const step of stepsOf(jobPlan)) {
       const { name, index } = step;
       const work = gateOf(step);
-      const phase = job.steps?.[index]?.phase;
+      const { phase, gate } = job.steps?.[index] ?? {};
       if (work === undefined || phase !== "Suspended") continue;
       const node = { name: `${jobId}/${name}`, job: jobPlan.id, step: name, displayName: name, phase, type: "Gate" };
-      found.push({ jobId, index, work, node });
+      found.push({ jobId, index, work, node, deadline: gate?.deadline });
     }
   }
   return found;
+}
+
+/** Returns why a Resume cannot open a gate, or undefined if it can. */
+export function whyDenied(
+  { work, node, deadline }: ActiveGate,
+  { metadata, spec }: WorkflowAction,
+  authors: readonly string[] | undefined,
+): string | undefined {
+  if (work.approvers === undefined) return undefined;
+  // The creation time counts, so that an outage of the controller neither extends the deadline nor loses an approval.
+  const isLate = (parseTime(metadata.creationTimestamp) ?? 0) > (parseTime(deadline) ?? Number.POSITIVE_INFINITY);
+  const why = isLate ? "its deadline has passed" : whyNotApprover(work.approvers, spec.requester, authors);
+  return why && `gate ${node.name} was not approved: ${why}`;
 }
 
 /** Sends an event to each of the given gates, and returns the updated run. */

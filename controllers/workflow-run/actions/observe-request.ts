@@ -35,9 +35,14 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
     const suspended = snapshot.context.status.suspended === true;
     return { ...gates(request), phase: snapshot.value, suspended, heldBy, waitingBelow: request.waitingBelow() };
   },
-  GATE_OUTPUTS_SEEN({ action, matching, supplied, budget, now }) {
-    if (action.spec.action !== "Resume" || matching.length === 0) return undefined;
-    const results = matching.map(({ node, work }) => {
+  APPROVAL_DENIED({ action, snapshot, selector, approvable, denial, now }) {
+    if (action.spec.action !== "Resume" || denial === undefined) return undefined;
+    const suspended = snapshot.context.status.suspended === true;
+    return { selector, suspended, approvable: approvable.length, message: denial, now };
+  },
+  GATE_OUTPUTS_SEEN({ action, approvable, supplied, budget, now }) {
+    if (action.spec.action !== "Resume" || approvable.length === 0) return undefined;
+    const results = approvable.map(({ node, work }) => {
       const result = gateOutputs(node.name, work.outputs, supplied);
       return result.ok
         ? { gate: node.name, bytes: bytesOf(result.outputs) }

@@ -3,15 +3,18 @@ import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { TakenTransition } from "#machines/lib/settle.ts";
 import { type WorkflowRunSnapshot, workflowRunStatus } from "#machines/workflow-run.ts";
+import { authorsOf } from "#workflows/approvers.ts";
 import { matchesNode, parseNodeFieldSelector } from "#workflows/node-field-selector.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
 import type { Budget } from "../budget.ts";
-import { type ActiveGate, activeGates } from "./gates.ts";
+import { type ActiveGate, activeGates, whyDenied } from "./gates.ts";
 import { planRerun, type RerunPlan } from "./plan-rerun.ts";
 
 /** The context in which an action is applied. */
 export interface ApplyContext {
   readonly run: WorkflowRun;
+  /** The top-level run, if this run has a parent. */
+  readonly root?: WorkflowRun | undefined;
   /** The run's state after the preceding actions. */
   readonly snapshot: WorkflowRunSnapshot;
   /** The graph, or undefined if it is unknown or no longer needed. */
@@ -39,6 +42,8 @@ export interface Applied {
   /** The phase changes of the run that the action caused. */
   readonly taken: readonly TakenTransition[];
   readonly message: string;
+  /** The gates that the action approved or rejected. */
+  readonly gates?: readonly ActiveGate[];
 }
 
 /** An action with the gates or jobs that it selects. The statechart judges the same selection that is then applied. */
@@ -50,6 +55,10 @@ export interface ActionRequest extends ApplyContext {
   readonly waiting: readonly ActiveGate[];
   /** Without a selector, every waiting gate matches. */
   readonly matching: readonly ActiveGate[];
+  /** The matching gates that the action's user may approve. */
+  readonly approvable: readonly ActiveGate[];
+  /** Why the user may not approve the first of the other matching gates. */
+  readonly denial: string | undefined;
   /** The values for the outputs of the matching gates. */
   readonly supplied: Readonly<Record<string, string>> | undefined;
   /** Plans a Retry on first use. Returns undefined for other actions, and if the graph or the selector is unusable. */
@@ -62,6 +71,10 @@ export function requestOf(action: WorkflowAction, context: ApplyContext): Action
   const selector = (resume ?? stop ?? retry)?.nodeFieldSelector ?? "";
   const parsed = selector === "" ? undefined : parseNodeFieldSelector(selector);
   const waiting = plan === undefined ? [] : activeGates(snapshot, plan);
+  const matching = waiting.filter(
+    ({ node }) => parsed === undefined || (parsed.ok && matchesNode(parsed.selector, node)),
+  );
+  const denials = matching.map((gate) => whyDenied(gate, action, authorsOf(run, context.root)));
   let planned: RerunPlan | undefined;
   return {
     ...context,
@@ -69,7 +82,9 @@ export function requestOf(action: WorkflowAction, context: ApplyContext): Action
     selector,
     parsed,
     waiting,
-    matching: waiting.filter(({ node }) => parsed === undefined || (parsed.ok && matchesNode(parsed.selector, node))),
+    matching,
+    approvable: matching.filter((_, index) => denials[index] === undefined),
+    denial: denials.find((denial) => denial !== undefined),
     supplied: parsed && resume?.outputParameters,
     rerun() {
       if (verb !== "Retry" || plan === undefined || parsed?.ok === false) return undefined;

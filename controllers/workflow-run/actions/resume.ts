@@ -6,18 +6,18 @@ import { sendToGates } from "./gates.ts";
 import type { ActionRequest, Applied } from "./request.ts";
 
 /**
- * Resume: continues the run and opens its gates. With a selector, only the matching gates open, and a suspended run
- * stays suspended.
+ * Resume: continues the run and opens the gates that the user may approve. With a selector, only the matching gates open,
+ * and a suspended run stays suspended.
  */
 export function resume(request: ActionRequest): Applied {
-  const { run, selector, matching, heldBy, now } = request;
-  const opened = matching.length === 0 ? request.snapshot : openGates(request);
+  const { run, selector, approvable: gates, denial, heldBy, now } = request;
+  const opened = gates.length === 0 ? request.snapshot : openGates(request);
   const resumed = selector === "" ? step(workflowRunMachine, opened, { type: "RESUME", now }) : undefined;
-  if (!resumed?.changed) {
-    return { snapshot: opened, taken: [], message: `resumed ${matching.map(({ node }) => node.name).join(", ")}` };
-  }
-  const { snapshot, taken } = resumed;
-  return { snapshot, taken, message: `WorkflowRun ${run.metadata.name} ${describeResume(snapshot, heldBy)}` };
+  const { snapshot, taken } = resumed?.changed ? resumed : { snapshot: opened, taken: [] };
+  const result = resumed?.changed
+    ? `WorkflowRun ${run.metadata.name} ${describeResume(snapshot, heldBy)}`
+    : `resumed ${gates.map(({ node }) => node.name).join(", ")}`;
+  return { snapshot, taken, gates, message: denial === undefined ? result : `${result}; ${denial}` };
 }
 
 function describeResume({ value }: WorkflowRunSnapshot, heldBy: string | undefined): string {
@@ -25,12 +25,13 @@ function describeResume({ value }: WorkflowRunSnapshot, heldBy: string | undefin
   return heldBy === undefined ? "was resumed" : `will continue when WorkflowRun ${heldBy} is also resumed`;
 }
 
-function openGates({ snapshot, matching, supplied, budget, now }: ActionRequest): WorkflowRunSnapshot {
-  const events = matching.map((gate) => {
+function openGates({ action, snapshot, approvable, supplied, budget, now }: ActionRequest): WorkflowRunSnapshot {
+  const user = action.spec.requester?.username;
+  const events = approvable.map((gate) => {
     const result = gateOutputs(gate.node.name, gate.work.outputs, supplied);
     if (!result.ok) throw new Error(`the workflow-action statechart accepted invalid outputs: ${result.message}`);
     budget.take(bytesOf(result.outputs));
-    return { gate, event: { type: "RESUME", outputs: result.outputs, now } as const };
+    return { gate, event: { type: "RESUME", outputs: result.outputs, ...(user && { user }), now } as const };
   });
   return sendToGates(snapshot, events);
 }

@@ -1,4 +1,4 @@
-import { creatorOf } from "#api/action-creator.ts";
+import { describeCreator } from "#api/action-creator.ts";
 import { step } from "#machines/lib/settle.ts";
 import { workflowRunMachine } from "#machines/workflow-run.ts";
 import { sendToGates } from "./gates.ts";
@@ -13,7 +13,7 @@ export function stop(request: ActionRequest): Applied {
   const message = action.spec.stop?.message;
   const verb = action.spec.action === "Terminate" ? "Terminate" : "Stop";
   const type = verb === "Terminate" ? "TERMINATE" : "STOP";
-  const who = creatorOf(action) || `WorkflowAction ${action.metadata.name}`;
+  const who = describeCreator(action) || `WorkflowAction ${action.metadata.name}`;
   const why = `${words[verb]} by ${who}${message ? `: ${message}` : ""}`;
   const outputs = type === "TERMINATE" && request.outputsSoFar(before.context.status);
   const { snapshot, changed, taken } = step(workflowRunMachine, before, { type, message: why, ...outputs, now });
@@ -25,12 +25,12 @@ export function stop(request: ActionRequest): Applied {
 
 /** Fails the gates that a selector matches. The run continues under the usual failure rules. */
 function stopGates({ action, matching, snapshot, now }: ActionRequest): Applied {
-  const user = creatorOf(action);
+  const user = describeCreator(action);
   const why =
     action.spec.stop?.message ?? (user ? "no reason was given" : `stopped by WorkflowAction ${action.metadata.name}`);
   const events = matching.map((gate) => {
     return { gate, event: { type: "FAIL", reason: "GateStopped", message: why, ...(user && { user }), now } as const };
   });
   const names = matching.map(({ node }) => node.name).join(", ");
-  return { snapshot: sendToGates(snapshot, events), taken: [], message: `stopped ${names}` };
+  return { snapshot: sendToGates(snapshot, events), taken: [], gates: matching, message: `stopped ${names}` };
 }

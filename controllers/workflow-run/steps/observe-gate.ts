@@ -1,6 +1,7 @@
 import { parseTime, timestamp } from "#api/time.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { stepGateMachine } from "#machines/step-gate.ts";
+import { authorsOf } from "#workflows/approvers.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { gateOutputs } from "#workflows/gate-outputs.ts";
 import type { GateWork } from "#workflows/plan.ts";
@@ -20,11 +21,17 @@ export const stepGateObservers: Observers<typeof stepGateMachine, GateSeen> = {
   },
   DUE(seen) {
     const { now } = seen.chain.context;
-    const { durationMs } = seen.work;
+    const { run, root } = seen.chain.context.seen;
+    const { durationMs, approvers } = seen.work;
+    const restriction = approvers && {
+      excludesSubmitter: approvers.excludeSubmitter === true,
+      authorsAreKnown: authorsOf(run, root) !== undefined,
+    };
     const message = messageOf(seen);
     return {
       ...(durationMs !== undefined && { deadline: timestamp(now + durationMs) }),
       ...(message?.ok && { message: message.value }),
+      ...(restriction && { restriction }),
       now,
     };
   },

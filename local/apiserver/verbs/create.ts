@@ -5,7 +5,7 @@ import { checkUnknown, copyBody, decodeObject, decodingContext, readFieldValidat
 import { alreadyExists, badRequest, methodNotAllowed, namespaceTerminating, noFreeName, notFound } from "../errors.ts";
 import { validateMetadata } from "../metadata.ts";
 import type { Answer, Draft, Kind, StoredObject, VerbRequest } from "../types.ts";
-import { admitWrite, encode, isDryRun, refuseInvalid } from "./prepare.ts";
+import { admitWrite, applyMutation, encode, isDryRun, refuseInvalid } from "./prepare.ts";
 
 /** The alphabet for generated names. It has no vowels, to avoid forming words (k8s.io/apimachinery util/rand). */
 const suffixAlphabet = "bcdfghjklmnpqrstvwxz2456789";
@@ -29,6 +29,7 @@ export async function create(context: Context, request: VerbRequest): Promise<An
     throw new StatusError(failure(500, "InternalError", "resourceVersion should not be set on objects to be created"));
   }
 
+  applyMutation(context, request, draft, undefined, warnings);
   const { generateName } = draft.metadata;
   const draws = draft.metadata.name === "" && generateName !== undefined ? maxDraws : 0;
   if (draws > 0) draft.metadata.name = drawName(context, kind, namespace, generateName ?? "");

@@ -1,11 +1,12 @@
 import { jsonEqual } from "#api/json.ts";
 import { deepFreeze } from "#kube/json.ts";
-import { admit } from "../admission.ts";
+import { type AdmissionRequest, admit } from "../admission.ts";
 import type { Context } from "../context.ts";
 import { invalidObject, invalidOptions } from "../errors.ts";
 import { type FieldError, notSupported } from "../field-errors.ts";
 import { shareJson } from "../json.ts";
 import { inheritMetadata, validateMetadata, validateMetadataUpdate } from "../metadata.ts";
+import { applyJsonPatch, parseJsonPatch } from "../patch/json-patch.ts";
 import type { Draft, ReadonlyDraft, StoredObject, Target, VerbRequest } from "../types.ts";
 
 /** The object as clients of this version read it. */
@@ -90,9 +91,37 @@ export function admitWrite(
   warnings: string[] = [],
 ): void | Promise<void> {
   if (context.admission.length === 0) return undefined;
-  const { kind, namespace, subresource } = request.target;
   if (object !== undefined) deepFreeze(object); // a rule that modifies the object is a bug, so make it throw
-  return admit(context.admission, kind, {
+  return admit(
+    context.admission,
+    request.target.kind,
+    admissionRequest(request, operation, { object, oldObject }, warnings),
+  );
+}
+
+/** Applies the changes of the mutation rule to a draft. */
+export function applyMutation(
+  context: Context,
+  request: VerbRequest,
+  draft: Draft,
+  oldObject: StoredObject | undefined,
+  warnings: string[],
+): void {
+  if (context.mutation === undefined || request.target.subresource !== undefined) return;
+  const patch = context.mutation(
+    admissionRequest(request, oldObject ? "UPDATE" : "CREATE", { object: draft, oldObject }, warnings),
+  );
+  if (patch.length > 0) Object.assign(draft, applyJsonPatch(structuredClone(draft), parseJsonPatch(patch)));
+}
+
+function admissionRequest(
+  request: Pick<VerbRequest, "target" | "user">,
+  operation: AdmissionRequest["operation"],
+  { object, oldObject }: Pick<AdmissionRequest, "object" | "oldObject">,
+  warnings: string[],
+): AdmissionRequest {
+  const { kind, namespace, subresource } = request.target;
+  return {
     operation,
     resource: kind.resource,
     kind: kind.kind,
@@ -103,5 +132,5 @@ export function admitWrite(
     oldObject,
     userInfo: request.user,
     warn: (text) => void warnings.push(text),
-  });
+  };
 }

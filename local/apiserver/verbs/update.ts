@@ -2,7 +2,7 @@ import { type Context, keyOfObject } from "../context.ts";
 import { checkUnknown, copyBody, decodeObject, decodingContext, readFieldValidation } from "../decode.ts";
 import { badRequest, conflict, missingVersion, modified } from "../errors.ts";
 import type { Answer, Draft, StoredObject, Target, VerbRequest } from "../types.ts";
-import { admitWrite, encode, isDryRun, prepareUpdate } from "./prepare.ts";
+import { admitWrite, applyMutation, encode, isDryRun, prepareUpdate } from "./prepare.ts";
 import { find } from "./read.ts";
 
 /** The desired state of an object, computed from its current state. */
@@ -74,6 +74,7 @@ export async function mutate(
     const { draft, warnings: unknown } = compute(old);
     const warnings = [...unknown];
     checkVersion(target, draft, old);
+    applyMutation(context, request, draft, old, warnings);
     const next = prepareUpdate(target, draft, old);
     const pending = admitWrite(context, request, "UPDATE", { object: next, oldObject: old }, warnings);
     if (pending !== undefined) {

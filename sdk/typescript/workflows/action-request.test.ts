@@ -108,6 +108,7 @@ test.each([
 
 const wanted: Record<(typeof actionFailureReasons)[number], [string, number]> = {
   NothingToResume: ["InvalidArgument", 400],
+  ApprovalDenied: ["PermissionDenied", 403],
   NothingToStop: ["InvalidArgument", 400],
   NothingToRetry: ["InvalidArgument", 400],
   InvalidNodeFieldSelector: ["InvalidArgument", 400],

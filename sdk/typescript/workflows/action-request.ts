@@ -29,6 +29,7 @@ export type ActionErrorCode = keyof typeof actionErrorStatus;
 
 const codes: Readonly<Record<ActionFailureReason, ActionErrorCode>> = {
   WorkflowNotFound: "NotFound",
+  ApprovalDenied: "PermissionDenied",
   WorkflowCompleted: "FailedPrecondition",
   WorkflowNotCompleted: "FailedPrecondition",
   ArtifactMissing: "FailedPrecondition",

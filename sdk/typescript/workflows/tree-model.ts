@@ -143,12 +143,12 @@ function jobNode(id: string, job: JobStatus, branch: Branch): TreeNode {
 }
 
 function stepNode(step: StepStatus, now: number): TreeNode {
-  const { exitCode } = step;
+  const { exitCode, gate } = step;
   return {
     name: step.name,
     phase: step.phase,
     durationMs: durationOf(step, now),
-    remarks: [...attemptOf(step), ...(exitCode === undefined || exitCode === 0 ? [] : [`exit code ${exitCode}`])],
+    remarks: [...attemptOf(step), ...(exitCode === undefined || exitCode === 0 ? [] : [`exit code ${exitCode}`]), ...(gate?.approvedBy === undefined ? [] : [`approved by ${gate.approvedBy}`])],
     message: whyOf({ reason: step.reason, message: stepMessage(step) }, step.phase),
     outputs: sorted(step.outputs),
     artifacts: [],

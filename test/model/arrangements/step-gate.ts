@@ -58,6 +58,19 @@ export const stepGateArrangements = arranged<WorkflowStage, StepGateEvent>({
       { Waiting: [{ type: "CANNOT_START", reason: "ExpressionFailed", message, now }] },
     ),
     scene(
+      "a gate with approvers",
+      { suspend: { duration: "10s", approvers: { users: ["ann"] } } },
+      {
+        Waiting: [{ ...start, restriction: { excludesSubmitter: false, authorsAreKnown: false } }],
+        Suspended: [{ ...elapsed, outputs: {} }],
+      },
+    ),
+    scene(
+      "a gate that excludes an unknown submitter",
+      { suspend: { approvers: { excludeSubmitter: true } } },
+      { Waiting: [{ ...start, restriction: { excludesSubmitter: true, authorsAreKnown: false } }] },
+    ),
+    scene(
       "a gate with a duration",
       { suspend: { duration: "10s" } },
       { Waiting: [start], Suspended: [{ ...elapsed, outputs: {} }] },

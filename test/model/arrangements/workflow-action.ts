@@ -177,6 +177,7 @@ export const workflowActionArrangements = arranged<ActionStage, WorkflowActionEv
     SELECTOR_INVALID: reconcile,
     STOP_REQUESTED: reconcile,
     RESUME_REQUESTED: reconcile,
+    APPROVAL_DENIED: reconcile,
     GATE_OUTPUTS_SEEN: reconcile,
     INPUTS_INVALID: reconcile,
     RETRY_PLANNED: reconcile,

@@ -1,3 +1,4 @@
+import { jsonEqual } from "#api/json.ts";
 import { always, claims, common, field, has, type Oracle } from "./oracle.ts";
 import { deciding, resettable, stepDecisions } from "./turns.ts";
 
@@ -11,7 +12,6 @@ const stepGateRules: Oracle = {
     Suspended: always("RESUME", "FAIL", "CANCEL", "DEADLINE_PASSED"),
   },
   leadsTo: {
-    DUE: ["Suspended"],
     CANNOT_START: ["Failed"],
     RESUME: ["Succeeded"],
     FAIL: ["Failed"],
@@ -23,6 +23,11 @@ const stepGateRules: Oracle = {
     return claims({
       ...common({ terminal }, move),
       "a gate has no Run": !has(after, "runName"),
+      "a gate with approvers is marked while it waits":
+        after.phase !== "Suspended" ||
+        Boolean(field(move.event, "restriction")) === Boolean(Object(after.gate).restricted),
+      "an approval names its user":
+        move.event.type !== "RESUME" || Object(after.gate).approvedBy === field(move.event, "user"),
       "a gate keeps its name": before.name === after.name,
       "a gate that waits says for what": after.phase !== "Suspended" || (has(after, "reason") && has(after, "message")),
       "an end without success has a reason":
@@ -35,7 +40,16 @@ const stepGateRules: Oracle = {
 export const stepGateOracle = deciding(
   {
     ...stepDecisions,
-    DEADLINE_PASSED: (_, event) => (field(event, "outputs") ? ["Succeeded"] : ["Failed", "InvalidOutputParameters"]),
+    DUE: (_, event) =>
+      jsonEqual(field(event, "restriction"), { excludesSubmitter: true, authorsAreKnown: false })
+        ? ["Failed", "SubmitterUnknown"]
+        : ["Suspended", "WaitsForResume"],
+    DEADLINE_PASSED: (before, event) =>
+      Object(before.gate).restricted
+        ? ["Failed", "ApprovalTimedOut"]
+        : field(event, "outputs")
+          ? ["Succeeded"]
+          : ["Failed", "InvalidOutputParameters"],
   },
   stepGateRules,
 );

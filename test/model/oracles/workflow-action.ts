@@ -30,6 +30,8 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
   STOP_REQUESTED: ({ selector, matching }) => selector !== "" && !matching[0] && "NothingToStop",
   RESUME_REQUESTED: ({ selector, matching, suspended }) =>
     !(matching[0] || (suspended && !selector)) && "NothingToResume",
+  APPROVAL_DENIED: ({ selector, suspended, approvable }) =>
+    !(!selector && (suspended || approvable > 0)) && "ApprovalDenied",
   GATE_OUTPUTS_SEEN: ({ gates, freeBytes }) =>
     gates.reduce((sum, gate) => sum + ("bytes" in gate ? gate.bytes : Number.POSITIVE_INFINITY), 0) > freeBytes &&
     "InvalidOutputParameters",

@@ -14,12 +14,20 @@ export const stepGateSamples: Samples<StepGateEvent> = {
   ],
   DUE: [
     { type: "DUE", now: at(1) },
+    {
+      type: "DUE",
+      deadline: "2025-07-06T13:00:00.000000Z",
+      restriction: { excludesSubmitter: true, authorsAreKnown: true },
+      now: at(1),
+    },
+    { type: "DUE", restriction: { excludesSubmitter: true, authorsAreKnown: false }, now: at(1) },
+    { type: "DUE", restriction: { excludesSubmitter: false, authorsAreKnown: false }, now: at(1) },
     { type: "DUE", deadline: "2025-07-06T13:00:00.000000Z", message, now: at(1) },
   ],
   CANNOT_START: [{ type: "CANNOT_START", reason: "ExpressionFailed", message, now: at(1) }],
   RESUME: [
     { type: "RESUME", now: at(2) },
-    { type: "RESUME", outputs: { ok: "yes" }, now: at(2) },
+    { type: "RESUME", outputs: { ok: "yes" }, user: "ann", now: at(2) },
   ],
   FAIL: [{ type: "FAIL", reason: "GateStopped", message, now: at(2) }],
   CANCEL: [{ type: "CANCEL", now: at(3) }],
@@ -31,6 +39,6 @@ export const stepGateWalk: Walk = {
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as StepGateSnapshot;
     const { gate, reason, outputs } = context.status;
-    return [value, gate?.deadline, reason, outputs];
+    return [value, gate?.deadline, gate?.restricted, reason, outputs];
   },
 };

@@ -54,6 +54,7 @@ export const outputs = {
   freeBytes: 10,
   now,
 } as const;
+export const denial = { type: "APPROVAL_DENIED", selector: "", suspended: false, approvable: 0, message, now } as const;
 const changed = { ...rerun, changedInputs: ["region"] };
 
 export const workflowActionSamples: Samples<WorkflowActionEvent> = {
@@ -96,6 +97,12 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     { ...resume, suspended: true },
     { ...resume, suspended: true, selector },
     { ...resume, selector, ...oneGate },
+  ],
+  APPROVAL_DENIED: [
+    denial,
+    { ...denial, suspended: true },
+    { ...denial, approvable: 1 },
+    { ...denial, approvable: 1, selector },
   ],
   GATE_OUTPUTS_SEEN: [outputs, { ...outputs, freeBytes: 9 }, { ...outputs, gates: [{ message, causes: [] }] }],
   INPUTS_INVALID: [{ type: "INPUTS_INVALID", message, now }],

@@ -4,13 +4,16 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { WorkflowActionEvent } from "#machines/workflow-action.ts";
-import { outputs, request, rerun, resume, retry, stop } from "../samples/workflow-action.ts";
+import { denial, outputs, request, rerun, resume, retry, stop } from "../samples/workflow-action.ts";
 
 export const workflow: WorkflowSpec = {
   inputs: { region: { type: "string", default: "north" } },
   outputs: { region: { value: "${{ inputs.region }}" } },
   jobs: {
-    a: { "runs-on": "bash", steps: [{ name: "ask", suspend: { outputs: { ok: { default: "yes" } } } }] },
+    a: {
+      "runs-on": "bash",
+      steps: [{ name: "ask", suspend: { approvers: { users: ["ann"] }, outputs: { ok: { default: "yes" } } } }],
+    },
     make: { "runs-on": "bash", steps: [{ name: "one", run: "true" }] },
     use: {
       "runs-on": "bash",
@@ -53,6 +56,8 @@ const atGate: WorkflowRunStatus = {
   jobs: { ...jobs, a: { phase: "Suspended", steps: [{ name: "ask", phase: "Suspended" }] } },
 };
 const waiting = ["a/ask"];
+const requester = { username: "ann" };
+const notApprover = "gate a/ask was not approved: bo is not an approver; the gate accepts only user ann";
 const noJobs = { ...rerun, jobIds: [] };
 const newRegion = { ...rerun, changedInputs: ["region"], outputsUseChangedInputs: true };
 const unknownOutput = 'gate a/ask does not expect the output "no": its outputs are ok';
@@ -90,11 +95,20 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
   },
   "a Resume of a gate": {
     status: atGate,
-    spec: { action: "Resume" },
+    spec: { action: "Resume", requester },
     reports: [
       { ...resume, waiting, matching: waiting },
       { ...outputs, gates: [{ gate: "a/ask", bytes: 12 }], freeBytes: 12 },
     ],
+  },
+  "a Resume by a user who is not an approver": {
+    status: atGate,
+    spec: { action: "Resume", requester: { username: "bo" } },
+    reports: [
+      { ...resume, waiting, matching: waiting },
+      { ...denial, message: notApprover },
+    ],
+    rejection: notApprover,
   },
   "a Resume of a running run": {
     status: running,
@@ -110,7 +124,7 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
   },
   "a Resume with an undeclared output": {
     status: atGate,
-    spec: { action: "Resume", resume: { nodeFieldSelector: "job=a", outputParameters: { no: "1" } } },
+    spec: { action: "Resume", resume: { nodeFieldSelector: "job=a", outputParameters: { no: "1" } }, requester },
     reports: [
       { ...resume, selector: "job=a", waiting, matching: waiting },
       { ...outputs, gates: [{ message: unknownOutput, ...causes({ Gate: "a/ask" }) }] },

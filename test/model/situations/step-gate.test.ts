@@ -28,6 +28,11 @@ testObservers("step-gate", {
         gateTurn,
         { ...due, message: "Deploy?", deadline: timestamp(deadline.now) },
       ],
+      "the gate excludes an unknown submitter": [
+        { plan: stepPlan({ suspend: { approvers: { excludeSubmitter: true } } }) },
+        gateTurn,
+        { ...due, restriction: { excludesSubmitter: true, authorsAreKnown: false } },
+      ],
       "the message is invalid": [
         { plan: stepPlan({ suspend: { message: invalid } }) },
         gateTurn,
@@ -43,7 +48,7 @@ testObservers("step-gate", {
       "the deadline is near": [{ plan, context: { now: deadline.now - 1 } }],
       "the deadline is reached": ({ gate }) => [
         { plan, context: deadline },
-        gate !== undefined && {
+        gate?.deadline !== undefined && {
           type: "DEADLINE_PASSED",
           outputs: { ok: "yes" },
           message: "the gate's duration has elapsed",
@@ -52,7 +57,7 @@ testObservers("step-gate", {
       ],
       "an output has no default": ({ gate }) => [
         { plan: noDefault, context: deadline },
-        gate !== undefined && { type: "DEADLINE_PASSED", message: containing("build/step"), ...deadline },
+        gate?.deadline !== undefined && { type: "DEADLINE_PASSED", message: containing("build/step"), ...deadline },
       ],
     }),
   }),

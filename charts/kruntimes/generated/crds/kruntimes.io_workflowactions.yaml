@@ -101,6 +101,10 @@ spec:
                   message: retry cannot be changed; create a new object instead
                   fieldPath: .retry
                   reason: FieldValueForbidden
+                - rule: "has(self.requester) ? has(oldSelf.requester) && self.requester == oldSelf.requester : !has(oldSelf.requester)"
+                  message: requester cannot be changed; create a new object instead
+                  fieldPath: .requester
+                  reason: FieldValueForbidden
               required:
                 - workflowRef
                 - action
@@ -181,6 +185,25 @@ spec:
                       type: object
                       maxProperties: 64
                       x-kubernetes-preserve-unknown-fields: true
+                requester:
+                  description: The authenticated user who created the WorkflowAction. The webhook sets this field, and it cannot be forged or changed. It is absent if the webhook was unavailable.
+                  type: object
+                  required:
+                    - username
+                  properties:
+                    username:
+                      description: Name of the user.
+                      type: string
+                      minLength: 1
+                      maxLength: 512
+                    groups:
+                      description: Groups of the user.
+                      type: array
+                      maxItems: 512
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        maxLength: 512
             status:
               description: Observed state of the WorkflowAction.
               type: object

@@ -349,8 +349,35 @@ spec:
                               description: Makes the step a gate, which pauses the job until it is resumed.
                               type: object
                               properties:
+                                approvers:
+                                  description: Restricts who may approve the gate. One approval opens it, and it never opens automatically.
+                                  type: object
+                                  properties:
+                                    users:
+                                      description: Kubernetes users who may approve the gate.
+                                      type: array
+                                      minItems: 1
+                                      maxItems: 32
+                                      x-kubernetes-list-type: atomic
+                                      items:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 512
+                                    groups:
+                                      description: Kubernetes groups whose members may approve the gate.
+                                      type: array
+                                      minItems: 1
+                                      maxItems: 32
+                                      x-kubernetes-list-type: atomic
+                                      items:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 512
+                                    excludeSubmitter:
+                                      description: If true, the user who submitted the run cannot approve the gate, and neither can a user who changed its inputs with a Retry.
+                                      type: boolean
                                 duration:
-                                  description: Time after which the gate resumes automatically.
+                                  description: Time after which the gate resumes automatically. A gate with `approvers` fails instead.
                                   type: string
                                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
@@ -851,6 +878,54 @@ spec:
                               description: Name of the gate or output.
                               type: string
                               maxLength: 256
+                actionHistory:
+                  description: The most recent WorkflowActions that changed the run, oldest first. If the list is full, entries that only suspended or resumed the run are removed first.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - action
+                      - at
+                      - attempt
+                    properties:
+                      name:
+                        description: Name of the WorkflowAction.
+                        type: string
+                        maxLength: 253
+                      action:
+                        description: Action that was applied.
+                        type: string
+                        maxLength: 63
+                      user:
+                        description: Authenticated user who created the WorkflowAction. Not set if the user is unknown.
+                        type: string
+                        maxLength: 512
+                      at:
+                        description: Time at which the WorkflowAction was applied.
+                        type: string
+                        format: date-time
+                      attempt:
+                        description: Attempt of the run. For a Retry, this is the new attempt.
+                        type: integer
+                        minimum: 1
+                      gates:
+                        description: Gates that were approved or rejected.
+                        type: string
+                        maxLength: 512
+                      changedInputs:
+                        description: True if a Retry changed the value of an input.
+                        type: boolean
+                inputsChangedBy:
+                  description: Users who have changed an input with a Retry. `<unknown>` represents users who were not recorded.
+                  type: array
+                  maxItems: 33
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: string
+                    maxLength: 512
                 restoredFrom:
                   description: The archived run from which a Retry action recreated this WorkflowRun.
                   type: object

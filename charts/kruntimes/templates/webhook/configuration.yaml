@@ -118,6 +118,22 @@ webhooks:
         expression: >-
           request.operation == 'CREATE' ? ({{ $unrecorded }}) :
           ({{ include "kruntimes.hasNewAuthor" . }} || !({{ include "kruntimes.keepsShare" . }}))
+  # Without this webhook, a WorkflowAction has no verified user. It can still stop a run, but cannot open a gate that has approvers.
+  - name: requester.kruntimes.io
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    timeoutSeconds: 3
+    failurePolicy: Ignore
+    clientConfig:
+      {{- toYaml $client | nindent 6 }}
+    rules:
+      - apiGroups: [kruntimes.io]
+        apiVersions: [v1alpha1]
+        scope: Namespaced
+        operations: [CREATE, UPDATE]
+        resources: [workflowactions]
+    matchConditions:
+      {{- toYaml (list $changed) | nindent 6 }}
   {{- if $trims }}
   {{- $_ := set $service "path" "/trim" }}
   # This webhook also records the submitter of a new object.

@@ -1,4 +1,4 @@
-{{- if and (include "kruntimes.hasControlPlane" .) .Values.policies.enabled }}
+{{- if include "kruntimes.hasControlPlane" . }}
 {{- $name := printf "%s-submitter" (include "kruntimes.fullname" .) }}
 {{- $labels := include "kruntimes.labels" (dict "root" . "component" "policies") }}
 {{- $submitter := include "kruntimes.celAnnotation" (list "object" "kruntimes.io/submitter") }}
@@ -21,7 +21,8 @@ spec:
       - apiGroups: [kruntimes.io]
         apiVersions: [v1alpha1]
         operations: [CREATE, UPDATE]
-        resources: [{{ join ", " $resources.submitter }}]
+        # Gates rely on the submitter of a WorkflowRun, so it is always protected.
+        resources: [{{ ternary (join ", " $resources.submitter) "workflowruns" .Values.policies.enabled }}]
   variables:
     - name: isNew
       expression: request.operation == 'CREATE' || {{ include "kruntimes.hasNewAuthor" . }}

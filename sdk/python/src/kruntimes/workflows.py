@@ -19,6 +19,7 @@ ENDED = frozenset(["Succeeded", "Failed", "Cancelled", "Skipped"])
 
 _ERROR_CODES = {
     "WorkflowNotFound": "NotFound",
+    "ApprovalDenied": "PermissionDenied",
     "NothingToResume": "InvalidArgument",
     "NothingToStop": "InvalidArgument",
     "NothingToRetry": "InvalidArgument",

@@ -1,0 +1,159 @@
+/** Tests gates with approvers, and the record of who acted. The objects have the identities that admission would record. */
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import { maxActionHistory, type WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { annotations, labels } from "#api/labels.ts";
+import { workflowRuns, workflows } from "#api/resources.ts";
+import { ActionWorld, namespace } from "#test/support/action-world.ts";
+
+let world: ActionWorld;
+beforeEach(async () => {
+  world = await new ActionWorld().start();
+});
+afterEach(() => world.stop());
+
+const gate = (suspend: StepSpec["suspend"] = {}): JobSpec => ({
+  "runs-on": "bash",
+  steps: [{ name: "approve", suspend }],
+});
+const approvers = { users: ["ann", "bo"], groups: ["release"], excludeSubmitter: true };
+const by = (username: string, ...groups: string[]) => ({ requester: { username, groups } });
+const claims = (user: string) => ({ annotations: { [annotations.creator]: user } });
+const selector = { nodeFieldSelector: "step=approve" };
+const gateOf = async (job = "deploy", run = "ci") => (await world.status(run)).jobs?.[job]?.steps?.[0];
+const denied = (text: string) => ({ reason: "ApprovalDenied", message: expect.stringContaining(text) });
+
+async function submit(spec: WorkflowRunSpec = { jobs: { deploy: gate({ approvers }) } }): Promise<void> {
+  const metadata = { name: "ci", namespace, annotations: { [annotations.submitter]: "ann" } };
+  await world.plane.create(workflowRuns, { metadata, spec });
+  await world.plane.settle();
+}
+
+test.each([by("bo"), by("cy", "staff", "release")])("$requester.username may approve, and is recorded", async (who) => {
+  await submit();
+  await world.ask("ci", "Resume", who, claims("boss"));
+  const user = who.requester.username;
+  expect(await gateOf()).toMatchObject({ phase: "Succeeded", gate: { approvedBy: user } });
+  expect(await world.target("ci")).toMatchObject({
+    metadata: { labels: { [labels.actor]: "boss" } },
+    status: { actionHistory: [{ action: "Resume", user, attempt: 1, gates: "deploy/approve" }] },
+  });
+});
+
+test("other users, the submitter, a claimed name and spec.suspend do not open the gate", async () => {
+  await submit();
+  expect(await world.ask("ci", "Resume", by("release", "bo"))).toMatchObject(denied("user bo and group release"));
+  expect(await world.ask("ci", "Resume", by("ann", "release"))).toMatchObject(denied("ann submitted the run"));
+  expect(await world.ask("ci", "Resume", {}, claims("bo"))).toMatchObject(denied("no verified user"));
+  await world.change("ci", { suspend: true });
+  await world.change("ci", { suspend: false });
+  expect(await gateOf()).toMatchObject({ phase: "Suspended", gate: { restricted: true } });
+  expect((await world.status("ci")).actionHistory).toBeUndefined();
+});
+
+test("the gate fails at its deadline, although its outputs have defaults", async () => {
+  await submit({ jobs: { deploy: gate({ approvers, duration: "10s", outputs: { ok: { default: "yes" } } }) } });
+  await world.plane.elapse(11_000);
+  expect(await gateOf()).toMatchObject({ phase: "Failed", reason: "ApprovalTimedOut" });
+});
+
+test("a selector opens all of its gates or none, and a plain Resume does what the user may do", async () => {
+  await submit({ jobs: { deploy: gate({ approvers }), open: gate() } });
+  expect(await world.ask("ci", "Resume", { ...by("cy"), resume: selector })).toMatchObject(denied("deploy/approve"));
+  expect((await world.ask("ci", "Resume", by("cy"))).message).toMatch(/^resumed open\/approve; gate deploy\/approve/);
+  await world.ask("ci", "Suspend");
+  await world.ask("ci", "Resume");
+  expect(await world.status("ci")).toMatchObject({ phase: "Running", jobs: { deploy: { phase: "Suspended" } } });
+});
+
+test("each instance of a matrix has its own approver", async () => {
+  await submit({ jobs: { deploy: { ...gate({ approvers }), strategy: { matrix: { zone: [1, 2] } } } } });
+  await world.ask("ci", "Resume", { ...by("bo"), resume: { nodeFieldSelector: "name=deploy.0/approve" } });
+  expect(await world.ask("ci", "Resume", by("ann"))).toMatchObject(denied("deploy.1/approve"));
+  await world.ask("ci", "Resume", by("cy", "release"));
+  expect([await gateOf("deploy.0"), await gateOf("deploy.1")].map((step) => step?.gate?.approvedBy)).toEqual([
+    "bo",
+    "cy",
+  ]);
+});
+
+test("a gate that cannot tell whom to exclude fails instead of waiting", async () => {
+  await world.run("ci", { deploy: gate({ approvers }), named: gate({ approvers: { users: ["bo"] } }) });
+  expect(await gateOf()).toMatchObject({ phase: "Failed", reason: "SubmitterUnknown" });
+  expect(await gateOf("named")).toMatchObject({ phase: "Suspended" });
+});
+
+/** Submits a run whose called Workflow has the gate. */
+async function submitCaller(): Promise<void> {
+  const inputs = { version: { default: "1" } };
+  const templates = { inner: { deploy: gate({ approvers }) }, outer: { call: { uses: "inner" } } };
+  for (const [name, jobs] of Object.entries(templates))
+    await world.plane.create(workflows, { metadata: { name, namespace }, spec: { inputs, jobs } });
+  await submit({ workflowRef: { name: "outer" } });
+}
+
+async function calledRun(): Promise<string> {
+  await world.plane.elapse(1000);
+  return (await world.status("ci")).jobs?.call?.workflowRunName ?? "";
+}
+
+async function rejectAndRetry(who: object, version: string): Promise<void> {
+  await world.ask(await calledRun(), "Stop", { stop: selector });
+  await world.plane.elapse(1000);
+  expect(await world.ask("ci", "Retry", { ...who, retry: { inputs: { version } } })).toMatchObject({
+    phase: "Succeeded",
+  });
+}
+
+test("a called Workflow excludes the submitter and everyone who has changed an input", async () => {
+  await submitCaller();
+  await rejectAndRetry(by("bo"), "2");
+  await rejectAndRetry(by("cy"), "3");
+  await rejectAndRetry(by("di"), "3");
+  const called = await calledRun();
+  for (const user of ["ann", "bo", "cy"])
+    expect(await world.ask(called, "Resume", by(user, "release"))).toMatchObject(denied("or changed its inputs"));
+  expect(await world.ask(called, "Resume", by("di", "release"))).toMatchObject({ phase: "Succeeded" });
+});
+
+test("changing an input without a verified identity does not avoid the exclusion", async () => {
+  await submitCaller();
+  await rejectAndRetry({}, "2");
+  expect(await gateOf("deploy", await calledRun())).toMatchObject({ phase: "Failed", reason: "SubmitterUnknown" });
+});
+
+test("detaching a called run from its parent does not avoid the exclusion", async () => {
+  await submitCaller();
+  await rejectAndRetry(by("bo"), "2");
+  const name = await calledRun();
+  await world.plane.client.of(workflowRuns).patch({ name, namespace }, { metadata: { ownerReferences: null } });
+  expect(await world.ask(name, "Resume", by("bo"))).toMatchObject(denied("is not known"));
+});
+
+test("who rejected, retried and stopped outlives the attempt and many pauses", async () => {
+  await submit();
+  await world.ask("ci", "Stop", { ...by("cy"), stop: selector }, claims("boss"));
+  expect(await gateOf()).toMatchObject({ gate: { rejectedBy: "cy" } });
+  await world.ask("ci", "Retry", by("di"));
+  for (let count = 0; count < maxActionHistory; count++) await world.ask("ci", count % 2 ? "Resume" : "Suspend");
+  await world.ask("ci", "Stop", by("ed"), claims("boss"));
+  const { message, actionHistory = [] } = await world.status("ci");
+  expect(message).toBe("stopped by ed");
+  expect(actionHistory).toHaveLength(maxActionHistory);
+  expect(actionHistory.filter(({ user }) => user !== undefined)).toMatchObject([
+    { action: "Stop", user: "cy", attempt: 1, gates: "deploy/approve" },
+    { action: "Retry", user: "di", attempt: 2 },
+    { action: "Stop", user: "ed", attempt: 2 },
+  ]);
+});
+
+test.each([{}, { excludeSubmitter: false }, { users: ["${{ inputs.user }}"] }])(
+  "the approvers %j are invalid",
+  async (given) => {
+    await submit({ jobs: { deploy: gate({ approvers: given }) } });
+    expect(await world.status("ci")).toMatchObject({
+      reason: "InvalidWorkflow",
+      message: expect.stringContaining("suspend.approvers"),
+    });
+  },
+);
