@@ -2,13 +2,13 @@
  * `npm run record` re-records the API requests of kubectl and the kruntimes components. kubectl uses an otherwise idle server,
  * so that its recordings depend only on the commands. The components process Runs and a workflow.
  */
-import { tokenUser } from "#local/identities.ts";
-import { annotations } from "#api/labels.ts";
+
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { annotations } from "#api/labels.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createFront } from "#apiserver/http/front.ts";
@@ -19,6 +19,7 @@ import { createModels } from "#apiserver/openapi/models.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { silentLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { startCluster } from "#local/cluster.ts";
+import { tokenUser } from "#local/identities.ts";
 import { openState } from "#local/state/state.ts";
 import { bashRun, bashRuntime, claim, namespace, workflowRun } from "#test/integration/support/cluster.ts";
 import { until } from "#test/integration/support/until.ts";
@@ -76,9 +77,9 @@ async function recordComponents(stateDirectory: string): Promise<void> {
 
   const job = (run: string) => ({ "runs-on": "bash", steps: [{ name: "one", run }] });
   const flow = workflowRun("flow", { a: job("true"), b: { ...job("true"), needs: ["a"] } });
-// A replay has no admission, so the request already has the annotation that admission would add.
-const metadata = { ...flow.metadata, annotations: { [annotations.submitter]: tokenUser.username } };
-await client.of(workflowRuns).create({ ...flow, metadata });
+  // A replay has no admission, so the request already has the annotation that admission would add.
+  const metadata = { ...flow.metadata, annotations: { [annotations.submitter]: tokenUser.username } };
+  await client.of(workflowRuns).create({ ...flow, metadata });
   await until(
     client,
     workflowRuns,

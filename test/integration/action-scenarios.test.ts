@@ -1,5 +1,5 @@
 /** Tests how actions that krt submits affect running programs and the waiting client. */
-import { tokenUser } from "#local/identities.ts";
+
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
@@ -8,6 +8,7 @@ import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import { runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import type { Environment } from "#cli/environment.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { tokenUser } from "#local/identities.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 

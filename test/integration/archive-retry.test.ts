@@ -1,7 +1,7 @@
 import { globSync } from "node:fs";
 import { dirname } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
@@ -28,4 +28,34 @@ test("a real agent's sweep keeps an archived run's data, and krt retries that ru
   expect((await cluster.client.of(runs).list({ namespace })).items).toHaveLength(1);
   const { out } = await krtHere(kubeconfig, ["logs", "workflowrun/kept"]);
   expect(out.match(/built for north|style is fine/g)?.sort()).toEqual(["built for north", "style is fine"]);
+});
+
+test("the archive keeps who acted, and a Retry from it still excludes the submitter", { timeout: 60_000 }, async () => {
+  const cluster = await TestCluster.start({ storage: "sqlite" });
+  onTestFinished(() => cluster.stop());
+  const krt = (line: string) => krtHere(cluster.cluster.kubeconfig, ["workflow", ...line.split(" ")]);
+  const gate = (approvers: object) => ({ "runs-on": "bash", steps: [{ name: "ask", suspend: { approvers } }] });
+  const jobs = { staging: gate({ groups: ["system:masters"] }), prod: gate({ excludeSubmitter: true }) };
+  const metadata = { name: "ship", namespace };
+  const waits = (job: string) =>
+    cluster.until(workflowRuns, "ship", ({ status }) => status?.jobs?.[job]?.phase === "Suspended");
+  await cluster.create(runtimes, bashRuntime());
+  await cluster.create(workflows, { metadata, spec: { inputs: { version: { default: "1" } }, jobs } });
+  await cluster.create(workflowRuns, { metadata, spec: { workflowRef: { name: "ship" } } });
+  await Promise.all([waits("staging"), waits("prod")]);
+  await krt("resume ship --node-field-selector job=staging");
+  await krt("stop ship --node-field-selector job=prod");
+  await leaveCluster(cluster, "ship");
+  expect((await krt("get ship")).out).toMatch(/ask +Succeeded .*approved by krt-local/);
+  expect((await krt("describe ship")).out).toMatch(/Resume +krt-local +staging\/ask\n.*Stop +krt-local +prod\/ask/);
+
+  await krt("retry ship --set version=2");
+  expect((await waits("prod")).status).toMatchObject({
+    inputsChangedBy: ["krt-local"],
+    actionHistory: [{ action: "Resume" }, { action: "Stop" }, { action: "Retry", user: "krt-local" }],
+  });
+  expect(await krt("resume ship --node-field-selector job=prod")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("krt-local submitted the run"),
+  });
 });

@@ -148,7 +148,11 @@ function stepNode(step: StepStatus, now: number): TreeNode {
     name: step.name,
     phase: step.phase,
     durationMs: durationOf(step, now),
-    remarks: [...attemptOf(step), ...(exitCode === undefined || exitCode === 0 ? [] : [`exit code ${exitCode}`]), ...(gate?.approvedBy === undefined ? [] : [`approved by ${gate.approvedBy}`])],
+    remarks: [
+      ...attemptOf(step),
+      ...(exitCode === undefined || exitCode === 0 ? [] : [`exit code ${exitCode}`]),
+      ...(gate?.approvedBy === undefined ? [] : [`approved by ${gate.approvedBy}`]),
+    ],
     message: whyOf({ reason: step.reason, message: stepMessage(step) }, step.phase),
     outputs: sorted(step.outputs),
     artifacts: [],

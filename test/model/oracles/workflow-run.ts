@@ -155,7 +155,7 @@ export const workflowRunOracle: Oracle = {
     const counted = jobs.filter((job) => !has(job, "instances"));
     const ended = counted.filter(hasEnded).length;
     return claims({
-      ...common({ terminal: runEnds }, move, ["appliedActions"], event.type === "RETRY"),
+      ...common({ terminal: runEnds }, move, ["appliedActions", "actionHistory"], event.type === "RETRY"),
       "another attempt has nothing of the end before":
         event.type !== "RETRY" ||
         ["shutdown", "suspended", "completionTime", "reason"].every((name) => !has(after, name)),

@@ -33,6 +33,15 @@ testObservers("step-gate", {
         gateTurn,
         { ...due, restriction: { excludesSubmitter: true, authorsAreKnown: false } },
       ],
+      "the gate has approvers": [
+        { plan: stepPlan({ suspend: { duration: "10s", approvers: { users: ["ann"] } } }) },
+        gateTurn,
+        {
+          ...due,
+          deadline: timestamp(deadline.now),
+          restriction: { excludesSubmitter: false, authorsAreKnown: false },
+        },
+      ],
       "the message is invalid": [
         { plan: stepPlan({ suspend: { message: invalid } }) },
         gateTurn,
