@@ -316,7 +316,7 @@ async function actionError(
   const which = action === undefined ? "" : ` (WorkflowAction ${action})`;
   const why = [reason, error.message].filter(Boolean).join(": ");
   const advice =
-    code === "PermissionDenied"
+    code === "PermissionDenied" && reason === undefined
       ? "Use --no-wait, or ask for permission to get and watch workflowactions."
       : code === "NotFound"
         ? await missingAdvice(name, cluster)
