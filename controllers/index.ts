@@ -1,4 +1,5 @@
 import type { Controller } from "#kube/controller.ts";
+import type { Cancel } from "#kube/ports.ts";
 import { type Archiver, type ArchiveSettings, createArchiver } from "./archive/controller.ts";
 import { createBatchController } from "./batch/controller.ts";
 import { createFunctionController } from "./function/index.ts";
@@ -18,6 +19,8 @@ export interface ControllerSettings {
   readonly workflow: WorkflowSettings;
   readonly actions: ActionSettings;
   readonly archive?: ArchiveSettings | undefined;
+  /** The interval between resyncs, in milliseconds. Defaults to 10 minutes. 0 turns them off. */
+  readonly resyncMs?: number;
 }
 
 export interface Controllers {
@@ -25,6 +28,8 @@ export interface Controllers {
   start(signal: AbortSignal): Promise<void>;
   /** Stops accepting work and waits for the running passes. */
   stop(): Promise<void>;
+  /** Reconciles the unfinished objects again. This changes nothing unless a controller has missed an event or a deadline. */
+  resync(): void;
   readonly all: readonly Controller[];
   readonly informers: Informers;
   readonly archiver: Archiver;
@@ -54,15 +59,33 @@ export function createControllers(deps: ControllerDeps, settings: ControllerSett
     createWorkflowRunTtl(deps, informers, deps.archive && settings.archive?.clusterRetentionSeconds),
     ...archiver.controllers,
   ];
+  const { resyncMs = 600_000 } = settings;
+  let cancelResync: Cancel | undefined;
+
+  function resync(): void {
+    for (const controller of all) controller.resync();
+  }
+
+  function scheduleResync(): void {
+    cancelResync = deps.clock.after(resyncMs, () => {
+      resync();
+      scheduleResync();
+    });
+  }
+
   return {
+    resync,
     all,
     informers,
     archiver,
     async start(signal) {
       await startInformers(informers, signal);
       for (const controller of all) controller.start(signal);
+      if (resyncMs > 0 && !signal.aborted) scheduleResync();
+      signal.addEventListener("abort", () => cancelResync?.(), { once: true });
     },
     async stop() {
+      cancelResync?.();
       await Promise.all(all.map((controller) => controller.stop()));
     },
   };

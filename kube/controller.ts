@@ -11,6 +11,8 @@ export interface ControllerOptions extends BasePorts {
    * then return promptly.
    */
   readonly reconcile: (key: string, signal: AbortSignal) => Promise<Outcome>;
+  /** Returns the keys for {@link Controller.resync}. Omit finished objects, because there can be very many of them. */
+  readonly resyncKeys?: () => Iterable<string>;
   /** The number of concurrent passes. Passes over the same key never overlap. Defaults to 1. */
   readonly workers?: number;
   /** How long one pass may take, in milliseconds. Defaults to 60,000. */
@@ -40,6 +42,8 @@ export interface Controller {
   readonly name: string;
   /** Requests a pass over a key. Keys that are added before `start` wait until it is called. */
   enqueue(key: string, options?: AddOptions): void;
+  /** Requests a pass over each of the `resyncKeys`, after any other work. It limits the harm of a missing watch or timer. */
+  resync(): void;
   /** Returns the number of consecutive failed passes over this key. */
   failures(key: string): number;
   /** Starts the workers. They run until the signal is aborted or {@link stop} is called. */
@@ -178,6 +182,9 @@ export function createController(options: ControllerOptions): Controller {
   return {
     name,
     enqueue: (key, add) => queue.add(key, add),
+    resync() {
+      for (const key of options.resyncKeys?.() ?? []) queue.add(key, { priority: -1 });
+    },
     failures: (key) => queue.failures(key),
     start(signal) {
       if (running !== undefined) throw new Error(`controller ${name} has already been started`);

@@ -1,6 +1,6 @@
 import type { Outcome } from "#kube/outcome.ts";
 import { byDeadline, done, retry } from "#kube/outcome.ts";
-import { type PassTime, passTime } from "#kube/pass-time.ts";
+import { type PassTimer, passTime } from "#kube/pass-time.ts";
 import type { Clock } from "#kube/ports.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { type Lanes, runLanes } from "./lanes.ts";
@@ -18,7 +18,7 @@ export interface Drive<Seen, Status, Effect> {
   /** Reads everything that the decision needs from caches. No other step reads. Returns undefined if the object does not exist. */
   gather(): Seen | undefined | Promise<Seen | undefined>;
   /** Observes and steps the statechart until it settles. It is pure, and a long step yields along the way. */
-  step(seen: Seen, time: PassTime): Step<Status, Effect> | Promise<Step<Status, Effect>>;
+  step(seen: Seen, time: PassTimer): Step<Status, Effect> | Promise<Step<Status, Effect>>;
   /**
    * Writes the status once, with the observed resourceVersion, and records the response in the cache. This write is the claim,
    * so effects may run only after it.
@@ -28,7 +28,7 @@ export interface Drive<Seen, Status, Effect> {
   /** Determines which effects may run concurrently. Without it, effects run sequentially and stop at the first failure. */
   readonly lanes?: Lanes<Effect>;
   /** Requests another pass for a reason other than a deadline, such as a stale cache. */
-  nextWake?(status: Status, seen: Seen, now: number): Outcome;
+  nextWake?(status: Status, seen: Seen): Outcome;
 }
 
 /**
@@ -67,7 +67,7 @@ export async function drive<Seen, Status, Effect>(
     failure = error;
   }
   if (signal?.aborted) return retry(signal.reason);
-  const wake = shape.nextWake?.(status, seen, time.now) ?? done;
+  const wake = shape.nextWake?.(status, seen) ?? done;
   // After a failed effect, an immediate pass would only repeat the failure without backoff.
   const outcome =
     failure === undefined ? wake : retry(failure, wake.kind === "after" && wake.ms > 0 ? wake.ms : undefined);

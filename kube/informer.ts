@@ -1,4 +1,4 @@
-import type { KubeObject } from "#api/meta.ts";
+import { type KubeObject, keyOf } from "#api/meta.ts";
 import { Cache, type CacheReader } from "#kube/cache.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import { Reflector, type ReflectorStats } from "#kube/reflector.ts";
@@ -34,6 +34,14 @@ export interface Informer<T extends KubeObject, I extends string = string> exten
   /** See {@link Cache.noteDelete}. */
   noteDelete(object: { metadata: { name: string; namespace?: string; uid?: string } }): void;
   stats(): ReflectorStats;
+}
+
+/** Yields the keys of the cached objects that match. */
+export function* keysOf<T extends KubeObject>(
+  cache: Pick<Informer<T>, "values">,
+  matches: (object: T) => boolean = () => true,
+): Generator<string> {
+  for (const object of cache.values()) if (matches(object)) yield keyOf(object);
 }
 
 /** Creates an informer for one kind. Share it between the controllers that read the same selection. */

@@ -7,16 +7,22 @@ export interface PassTime {
 }
 
 export interface PassTimer extends PassTime {
-  /** Returns the earliest deadline for which `hasPassed` returned false. Until then, time cannot change any decision. */
+  /** Requests a pass at this time, for a change that no event reports. */
+  readonly wakeAt: (time: number) => void;
+  /** Returns the earliest time that the pass is waiting for. Until then, time cannot change any of its decisions. */
   readonly nextDeadline: () => number | undefined;
 }
 
 export function passTime(now: number): PassTimer {
   let next = Number.POSITIVE_INFINITY;
+  function wakeAt(time: number): void {
+    if (now < time) next = Math.min(next, time);
+  }
   return {
     now,
+    wakeAt,
     hasPassed(deadline = Number.POSITIVE_INFINITY) {
-      if (now < deadline) next = Math.min(next, deadline);
+      wakeAt(deadline);
       return now >= deadline;
     },
     nextDeadline: () => (Number.isFinite(next) ? next : undefined),

@@ -76,16 +76,8 @@ export interface Retention {
   readonly ttlSeconds: number;
   readonly cleanupPolicy: string;
   readonly activeRuns: number;
-  /** The latest end of a Run, in milliseconds since the epoch, or 0 if none is known. */
-  readonly lastCompletion: number;
-}
-
-/** Returns when the TTL expires, which is never while the workspace is retained or in use. */
-export function expiryTime(fields: WorkspaceFields, retention: Retention): number {
-  const { ttlSeconds, cleanupPolicy, activeRuns, lastCompletion } = retention;
-  if (cleanupPolicy === "Retain" || activeRuns > 0) return Number.POSITIVE_INFINITY;
-  const unusedSince = Math.max(lastCompletion, parseTime(fields.lastUsedTime) ?? 0, parseTime(fields.boundTime) ?? 0);
-  return unusedSince + ttlSeconds * 1000;
+  /** Whether the TTL has elapsed since the binding and since the end of the latest Run. */
+  readonly hasElapsed: boolean;
 }
 
 /** Releases a workspace whose TTL has expired. */

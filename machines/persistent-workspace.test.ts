@@ -32,7 +32,7 @@ const expiry: PersistentWorkspaceEvent = {
   ttlSeconds: 1,
   cleanupPolicy: "DeleteAfterTTL",
   activeRuns: 0,
-  lastCompletion: 0,
+  hasElapsed: true,
   now: t0 + 8000,
 };
 const bound = move(undefined, bind).status;

@@ -73,8 +73,8 @@ export const persistentWorkspaceMachine = setup({
     readinessChanged: ({ context }, ready: moves.Readiness) =>
       moves.conditionChanged(context.status, moves.podReadiness(context.status, ready)),
     /** No Run has used the workspace for its TTL, and its cleanup policy is not Retain. */
-    unusedForTTL: ({ context }, seen: moves.Retention & { now: number }) =>
-      seen.now >= moves.expiryTime(context.status, seen),
+    unusedForTTL: (_, { hasElapsed, activeRuns, cleanupPolicy }: moves.Retention) =>
+      hasElapsed && activeRuns === 0 && cleanupPolicy !== "Retain",
     /** The workspace has never had a Pod, so it has no files. */
     neverBound: ({ context }) => context.status.boundPodUID === undefined,
   },

@@ -8,14 +8,14 @@ import { keyOf } from "#api/meta.ts";
 import { chunkName } from "#api/names.ts";
 import type { Reason } from "#api/reasons.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
-import { parseTime } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { familyOf, isNeededBy, jobIn } from "#controllers/workflow-run/family.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";
+import { keysOf } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { after, done, type Outcome } from "#kube/outcome.ts";
+import type { Outcome } from "#kube/outcome.ts";
 import { StatusError } from "#kube/transport.ts";
 import { storeOf } from "./result-store.ts";
 import type { Absence, Seen } from "./seen.ts";
@@ -29,7 +29,8 @@ import { type Effect, step } from "./step.ts";
  */
 export function createBatchController(deps: ControllerDeps, informers: Informers): Controller {
   const { client, clock } = deps;
-  const controller = createController({ name: "batch", reconcile, workers: 4, ...deps });
+  const resyncKeys = () => keysOf(informers.batches, (batch) => !isBatchDone(batch));
+  const controller = createController({ name: "batch", reconcile, resyncKeys, workers: 4, ...deps });
   const family = familyOf(informers);
   /** Why the last pass could not create Runs, by the UID of the Batch and the number of the chunk. */
   const rejections = new Map<string, Map<number, Absence>>();
@@ -56,11 +57,7 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
 
   function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const lanes = { laneOf: ({ run }: Effect) => run.metadata.name, limit: 8 };
-    return drive<Seen, BatchStatus, Effect>(
-      { gather: () => gather(key), step: (seen, { now }) => step(seen, now), persist, run, lanes, nextWake },
-      clock,
-      signal,
-    );
+    return drive<Seen, BatchStatus, Effect>({ gather: () => gather(key), step, persist, run, lanes }, clock, signal);
   }
 
   async function gather(key: string): Promise<Seen | undefined> {
@@ -140,9 +137,4 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
   }
 
   return controller;
-}
-
-function nextWake({ phase, ledger }: BatchStatus, _: Seen, now: number): Outcome {
-  const left = (parseTime(ledger?.retryTime) ?? 0) - now;
-  return phase === "Running" && left > 0 ? after(left, "a back-off") : done;
 }

@@ -1,20 +1,21 @@
 import { expect, test } from "vitest";
 import { readLedger } from "#api/batch-ledger.ts";
 import { sharedCoresAnnotation } from "#api/batches.ts";
+import { passTime } from "#kube/pass-time.ts";
 import { makeRuntime } from "../scheduler/testing/builders.ts";
 import { handOut, parallelismOf } from "./plan.ts";
 
 const now = Date.parse("2026-07-06T12:00:00Z");
 
 test("a small Batch starts with one chunk, and uses its other slots if that chunk is slow", () => {
-  const probing = handOut(readLedger(undefined, 10), 4, 500, now);
+  const probing = handOut(readLedger(undefined, 10), 4, 500, passTime(now));
   expect(probing.chunks.map(({ indexes }) => indexes)).toEqual([[0, 3]]);
-  expect(handOut(probing, 4, 500, now + 199)).toEqual(probing);
-  expect(handOut(probing, 4, 500, now + 200).chunks).toHaveLength(4);
+  expect(handOut(probing, 4, 500, passTime(now + 199))).toEqual(probing);
+  expect(handOut(probing, 4, 500, passTime(now + 200)).chunks).toHaveLength(4);
 });
 
 test("a large Batch uses all its slots from the start", () => {
-  expect(handOut(readLedger(undefined, 1000), 4, 500, now).chunks).toHaveLength(4);
+  expect(handOut(readLedger(undefined, 1000), 4, 500, passTime(now)).chunks).toHaveLength(4);
 });
 
 test.each([
@@ -37,5 +38,7 @@ test.each([
     spec: { ...base.spec, capacity: { resources: { runs: 4 } }, autoscaling: { maxReplicas: 8 } },
   };
   const ledger = { ...readLedger(undefined, 20_000), ...measured };
-  expect(parallelismOf({ runtime: "bash", completions: 20_000, ...spec }, runtime, ledger, elapsedMs)).toBe(expected);
+  expect(
+    parallelismOf({ runtime: "bash", completions: 20_000, ...spec }, runtime, ledger, (ms) => elapsedMs >= ms),
+  ).toBe(expected);
 });

@@ -2,6 +2,7 @@
  * Divides the pending items into chunks. A chunk costs about six API writes, so its size follows from the measured duration of an
  * item. A wrong estimate is cheap, because a chunk returns the items that it has not started when its time slice ends.
  */
+
 import { type Chunk, type Ledger, unfinishedOf } from "#api/batch-ledger.ts";
 import { maxChunkItems, maxParallelism } from "#api/batch-limits.ts";
 import { completionsOf, sharedCoresAnnotation } from "#api/batches.ts";
@@ -10,6 +11,7 @@ import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { capacityOf, replicasOf } from "#api/runtimes.ts";
 import { parseTime, timestamp } from "#api/time.ts";
+import type { PassTime, PassTimer } from "#kube/pass-time.ts";
 
 /** Slices start short, so that the first results arrive early. The longest slice is how long another user can wait for a slot. */
 const [minSliceMs, maxSliceMs] = [500, 8000];
@@ -33,20 +35,25 @@ const firstReportMs = 1500;
 
 const clamp = (value: number, least: number, most: number) => Math.max(least, Math.min(most, value));
 
-export function parallelismOf(spec: BatchSpec, runtime: Runtime, ledger: Ledger, elapsedMs: number): number {
+export function parallelismOf(
+  spec: BatchSpec,
+  runtime: Runtime,
+  ledger: Ledger,
+  hasRunFor: (ms: number) => boolean,
+): number {
   const podSlots = capacityOf(runtime.spec)?.runs ?? 1;
   const slots = podSlots * (runtime.spec.autoscaling?.maxReplicas ?? replicasOf(runtime.spec));
   const cores = Number(runtime.metadata.annotations?.[sharedCoresAnnotation]);
   // Starting more Pods on the same cores would only take CPU time from the commands.
-  const isLimited = Number.isInteger(cores) && hasShortCommands(spec, ledger, elapsedMs);
+  const isLimited = Number.isInteger(cores) && hasShortCommands(spec, ledger, hasRunFor);
   return spec.parallelism ?? clamp(isLimited ? clamp(cores, podSlots, slots) : slots, 1, maxParallelism);
 }
 
 /** Until the first report, the commands of a large Batch are assumed to be short. */
-function hasShortCommands(spec: BatchSpec, { itemMicroseconds }: Ledger, elapsedMs: number): boolean {
+function hasShortCommands(spec: BatchSpec, { itemMicroseconds }: Ledger, hasRunFor: (ms: number) => boolean): boolean {
   if (spec.handler !== undefined) return false;
   if (itemMicroseconds !== undefined) return itemMicroseconds < shortCommandMicroseconds;
-  return completionsOf(spec) > firstChunkItems && elapsedMs < firstReportMs;
+  return completionsOf(spec) > firstChunkItems && !hasRunFor(firstReportMs);
 }
 
 export function timeSliceMs({ startupMs = 0 }: Ledger, elapsedMs: number): number {
@@ -61,9 +68,9 @@ export function storeWorkOf({ items, combine }: BatchSpec, ledger: Ledger): "Lis
 }
 
 /** Returns the ledger with a chunk that has no items, once no other chunk is active. */
-export function handOutStoreWork(ledger: Ledger, now: number): Ledger {
+export function handOutStoreWork(ledger: Ledger, { hasPassed }: PassTime): Ledger {
   const { chunks, nextChunk, failures, retryTime } = ledger;
-  if (chunks.length > 0 || (parseTime(retryTime) ?? 0) > now) return ledger;
+  if (chunks.length > 0 || !hasPassed(parseTime(retryTime) ?? 0)) return ledger;
   const chunk = { number: nextChunk, indexes: [], ...(failures !== undefined && { failures }) };
   return { ...ledger, nextChunk: nextChunk + 1, chunks: [chunk] };
 }
@@ -73,10 +80,10 @@ export function handOut(
   ledger: Ledger,
   parallelism: number,
   elapsedMs: number,
-  now: number,
+  { now, hasPassed, wakeAt }: PassTimer,
   maxSize = maxChunkItems,
 ): Ledger {
-  if ((parseTime(ledger.retryTime) ?? 0) > now) return ledger;
+  if (!hasPassed(parseTime(ledger.retryTime) ?? 0)) return ledger;
   const { failures, chunks } = ledger;
   let { pending, nextChunk } = ledger;
   const size = Math.min(maxSize, chunkSize(ledger, parallelism, elapsedMs));
@@ -87,6 +94,7 @@ export function handOut(
     pending = subtract(pending, indexes);
     added.push({ number: nextChunk++, indexes, ...(failures !== undefined && { failures }) });
   }
+  if (isProbe) wakeAt(now + probeMs);
   const wait = isProbe && { retryTime: timestamp(now + probeMs) };
   return { ...ledger, ...wait, pending, nextChunk, chunks: [...chunks, ...added] };
 }

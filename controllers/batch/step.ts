@@ -14,6 +14,7 @@ import type { Reason } from "#api/reasons.ts";
 import { isTerminal } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import type { Step } from "#kube/drive.ts";
+import type { PassTimer } from "#kube/pass-time.ts";
 import { batchMachine, batchStatus, restoreBatch } from "#machines/batch.ts";
 import { withHistory } from "#machines/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
@@ -29,7 +30,8 @@ export type Effect =
   | { readonly type: "create"; readonly number: number; readonly run: NewChunk }
   | { readonly type: "cancel" | "delete"; readonly run: Run };
 
-export function step(found: Seen, now: number): Step<BatchStatus, Effect> {
+export function step(found: Seen, time: PassTimer): Step<BatchStatus, Effect> {
+  const { now } = time;
   const old = found.batch.status ?? batchStatus(restoreBatch(undefined));
   const recorded = account(found, readLedger(old.ledger, completionsOf(found.batch.spec)), now);
   // Once the items of an artifact are listed, the Batch continues as if its spec had that list.
@@ -50,12 +52,14 @@ export function step(found: Seen, now: number): Step<BatchStatus, Effect> {
   let ledger = before;
   const effects: Effect[] = [];
   if (moved.phase === "Running" && runtime !== undefined) {
-    const elapsedMs = now - (parseTime(moved.startTime) ?? now);
+    const start = parseTime(moved.startTime) ?? now;
+    const elapsedMs = now - start;
+    const hasRunFor = (ms: number) => time.hasPassed(start + ms);
     const storeWork = storeWorkOf(batch.spec, before);
     const maxSize = hasItemDirectories(batch.spec) ? maxChunkDirectories : undefined;
     ledger = storeWork
-      ? handOutStoreWork(before, now)
-      : handOut(before, parallelismOf(batch.spec, runtime, before, elapsedMs), elapsedMs, now, maxSize);
+      ? handOutStoreWork(before, time)
+      : handOut(before, parallelismOf(batch.spec, runtime, before, hasRunFor), elapsedMs, time, maxSize);
     const build = buildChunk(batch, runtime, {
       attempt: moved.attempt ?? 1,
       sliceMs: timeSliceMs(before, elapsedMs),

@@ -1,4 +1,5 @@
 import type { FunctionScaling } from "#api/functions.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 
 /** The numbers of replicas that a Function has needed recently. It exists only in memory, so that load causes no writes. */
 export interface Needs {
@@ -10,25 +11,27 @@ export interface Needs {
 export interface Scale {
   readonly desired: number;
   readonly needs: Needs;
-  /** The times at which an earlier need expires. */
-  readonly deadlines: readonly number[];
 }
 
 /**
  * Returns the highest number of replicas that was needed within the idle timeout. A Function therefore grows immediately, and
  * does not shrink between bursts of calls.
  */
-export function autoscale(before: Needs, needed: number, scaling: FunctionScaling, now: number): Scale {
+export function autoscale(
+  before: Needs,
+  needed: number,
+  scaling: FunctionScaling,
+  { now, hasPassed }: PassTime,
+): Scale {
   const { minReplicas, maxReplicas, idleTimeoutMs } = scaling;
   const current = Math.min(needed, maxReplicas);
   const earlier = new Map(
     [...new Map(before.earlier).set(before.current, now)].filter(
-      ([count, time]) => count > current && time + idleTimeoutMs > now,
+      ([count, time]) => count > current && !hasPassed(time + idleTimeoutMs),
     ),
   );
   return {
     desired: Math.min(maxReplicas, Math.max(minReplicas, current, ...earlier.keys())),
     needs: { current, earlier },
-    deadlines: [...earlier.values()].map((time) => time + idleTimeoutMs),
   };
 }

@@ -3,7 +3,7 @@ import { errorMessage } from "#api/error-message.ts";
 import { callsInFlight, demandRef, demandValidMs } from "#api/function-demand.ts";
 import { controllingFunction, replicaIndex, scalingOf } from "#api/functions.ts";
 import { jsonEqual } from "#api/json.ts";
-import type { FunctionResource, FunctionStatus } from "#api/kinds/function.ts";
+import type { FunctionStatus } from "#api/kinds/function.ts";
 import { functionFinalizer, labels } from "#api/labels.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { functions } from "#api/resources.ts";
@@ -13,9 +13,9 @@ import { recordEvent } from "#controllers/status-events.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive, type Step } from "#kube/drive.ts";
-import { createInformer } from "#kube/informer.ts";
-import { after, done, type Outcome } from "#kube/outcome.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import { createInformer, keysOf } from "#kube/informer.ts";
+import type { Outcome } from "#kube/outcome.ts";
+import type { PassTimer } from "#kube/pass-time.ts";
 import { type FunctionEffect, functionMachine, functionStatus, restoreFunction } from "#machines/function.ts";
 import { withHistory } from "#machines/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
@@ -26,7 +26,7 @@ import { functionEvents } from "./events.ts";
 import { recordFailures } from "./failures.ts";
 import { functionObservers } from "./observe.ts";
 import { plan, type ReplicaChange } from "./plan.ts";
-import { keepsReplicas, type Replica, replicaOf } from "./replicas.ts";
+import { keepsReplicas, replicaOf } from "./replicas.ts";
 import { report } from "./report.ts";
 import { pruneRevisions, saveRevision, templateHash } from "./revisions.ts";
 import { isRuntimeStuck, openPods } from "./runtime-slots.ts";
@@ -34,10 +34,7 @@ import { deployedRevision, latestRevision, type Rejection, type Seen } from "./s
 
 type Effect = FunctionEffect | ReplicaChange | { readonly type: "pruneRevisions"; readonly status: FunctionStatus };
 
-interface Gathered extends Seen {
-  /** The times at which the desired number of replicas can change even if no object does. */
-  readonly deadlines: readonly number[];
-}
+type Gathered = Omit<Seen, "desired">;
 
 /** Creates the controller that rolls out, scales and repairs the replicas of each Function. */
 export function createFunctionController(
@@ -47,7 +44,8 @@ export function createFunctionController(
 ): Controller {
   const { client, clock } = deps;
   const effectDeps = { client, informers };
-  const controller = createController({ name: "function", reconcile, workers: 4, ...deps });
+  const resyncKeys = () => keysOf(informers.functions);
+  const controller = createController({ name: "function", reconcile, resyncKeys, workers: 4, ...deps });
   const reports = demandRef(installation);
   // No pass waits for this cache. Until it has synced, a Function keeps its size for the idle timeout.
   const demand = createInformer(client, configMaps, {
@@ -106,7 +104,6 @@ export function createFunctionController(
         run,
         // A replica that cannot be created must not prevent other replicas from being retired.
         lanes: { laneOf: ({ type }) => type, limit: 4 },
-        nextWake,
       },
       clock,
       signal,
@@ -142,18 +139,14 @@ export function createFunctionController(
       openPods: () => openPods(informers, owner),
       isRuntimeStuck: () => isRuntimeStuck(informers, owner),
       rejection: rejections.get(uid),
-      ...scale(owner, hash, replicas),
     };
   }
 
-  function scale(
-    { metadata: { uid }, spec, status }: FunctionResource,
-    hash: string,
-    replicas: readonly Replica[],
-  ): Pick<Gathered, "desired" | "deadlines"> {
-    const now = clock.now();
+  function desiredReplicas({ owner, hash, replicas }: Gathered, time: PassTimer): number {
+    const { spec, status } = owner;
+    const { uid } = owner.metadata;
     const scaling = scalingOf(spec);
-    const calls = callsInFlight(demand.get(keyOf({ metadata: reports }))?.data, now).get(uid) ?? 0;
+    const calls = callsInFlight(demand.get(keyOf({ metadata: reports }))?.data, time.now).get(uid) ?? 0;
     const ready = replicas.filter(({ state }) => state === "ready");
     const deployed = status && deployedRevision(status);
     // A replica that is loading is not idle, even if the call that woke the Function has stopped waiting.
@@ -169,19 +162,21 @@ export function createFunctionController(
       { ...before, current: Math.max(before.current, Number(hasJustLoaded)) },
       needed,
       scaling,
-      now,
+      time,
     );
     needs.set(uid, scaled.needs);
-    const desired = Math.max(scaled.desired, Math.min(Number(isWaking), scaling.maxReplicas));
     // The report of a router that has crashed expires without an event.
-    return { desired, deadlines: [...scaled.deadlines, ...(calls > 0 ? [now + demandValidMs] : [])] };
+    if (calls > 0) time.wakeAt(time.now + demandValidMs);
+    return Math.max(scaled.desired, Math.min(Number(isWaking), scaling.maxReplicas));
   }
 
-  function step(seen: Seen, { now }: PassTime): Step<FunctionStatus, Effect> {
+  function step(gathered: Gathered, time: PassTimer): Step<FunctionStatus, Effect> {
+    const { now } = time;
+    const seen = { ...gathered, desired: desiredReplicas(gathered, time) };
     const old = seen.owner.status ?? functionStatus(restoreFunction(undefined));
     const settled = settle({
       machine: functionMachine,
-      snapshot: restoreFunction(recordFailures(seen, old, now)),
+      snapshot: restoreFunction(recordFailures(seen, old, time)),
       observe: (snapshot) => nextEvent(functionMachine, snapshot, functionObservers, { ...seen, now }),
     });
     const moved = withHistory("Function", seen.owner, functionStatus(settled.snapshot), settled.taken, now);
@@ -191,14 +186,14 @@ export function createFunctionController(
       changed: !jsonEqual(old, status),
       status,
       effects: [
-        ...plan(seen, status, now).changes,
+        ...plan(seen, status, time),
         ...settled.effects,
         ...(dropsRevision ? [{ type: "pruneRevisions", status } as const] : []),
       ],
     };
   }
 
-  async function persist({ owner }: Seen, status: FunctionStatus): Promise<void> {
+  async function persist({ owner }: Gathered, status: FunctionStatus): Promise<void> {
     const latest = latestRevision(status);
     // The template is stored first, so that the status never lists a revision that cannot be restored.
     if (latest !== undefined && latest.number !== owner.status?.revision) {
@@ -213,7 +208,7 @@ export function createFunctionController(
     for (const event of functionEvents(owner.status, status)) recordEvent(deps.recorder, functions, owner, event);
   }
 
-  async function run(effect: Effect, { owner }: Seen): Promise<void> {
+  async function run(effect: Effect, { owner }: Gathered): Promise<void> {
     const { uid } = owner.metadata;
     switch (effect.type) {
       case "create": {
@@ -237,11 +232,6 @@ export function createFunctionController(
       default:
         effect satisfies never;
     }
-  }
-
-  function nextWake(status: FunctionStatus, seen: Gathered, now: number): Outcome {
-    const due = Math.min(...seen.deadlines, ...plan(seen, status, now).deadlines);
-    return Number.isFinite(due) ? after(due - now, "a back-off, an idle timeout or a wait for a slot") : done;
   }
 
   const stopping = new AbortController();

@@ -5,6 +5,7 @@ import { replicaIndex } from "#api/functions.ts";
 import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
 import type { Reason } from "#api/reasons.ts";
 import { parseTime, timestamp } from "#api/time.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import * as rollout from "#machines/function-status.ts";
 import { clip } from "#machines/lib/text.ts";
 import { replicasOf } from "./observe.ts";
@@ -50,7 +51,7 @@ export function forgetTime(seen: Seen, status: FunctionStatus, revision: Functio
 }
 
 /** Returns the status with new failures recorded, and old failures removed. */
-export function recordFailures(seen: Seen, status: FunctionStatus, now: number): FunctionStatus {
+export function recordFailures(seen: Seen, status: FunctionStatus, { now, hasPassed }: PassTime): FunctionStatus {
   if (status.revisions === undefined) return status;
   const revisions = status.revisions.map((revision) => {
     const { failure, ...rest } = revision;
@@ -60,9 +61,7 @@ export function recordFailures(seen: Seen, status: FunctionStatus, now: number):
       return { ...rest, failure: { ...newest, count: (failure?.count ?? 0) + 1, time: timestamp(now) } };
     }
     // The planner deletes the failed Run first. Otherwise it would be counted again.
-    return newest === undefined && now >= (forgetTime(seen, status, revision) ?? Number.POSITIVE_INFINITY)
-      ? rest
-      : revision;
+    return newest === undefined && hasPassed(forgetTime(seen, status, revision)) ? rest : revision;
   });
   return { ...status, revisions };
 }

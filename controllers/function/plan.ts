@@ -4,6 +4,7 @@ import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { Reason } from "#api/reasons.ts";
 import { requestsOf } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
+import type { PassTimer } from "#kube/pass-time.ts";
 import { forgetTime, hasFailed, isFailing, retryTime } from "./failures.ts";
 import type { Replica } from "./replicas.ts";
 import { deployedRevision, latestRevision, readyReplicas, type Seen, wantedReplicas } from "./seen.ts";
@@ -13,12 +14,6 @@ export type ReplicaChange =
   | { readonly type: "create"; readonly revision: FunctionRevision; readonly index: number }
   | { readonly type: "retire"; readonly run: Run; readonly why: string }
   | { readonly type: "delete"; readonly run: Run };
-
-export interface Plan {
-  readonly changes: readonly ReplicaChange[];
-  /** The times at which the plan changes even if no object does. */
-  readonly deadlines: readonly number[];
-}
 
 /** How long a new replica waits for a free slot before an older replica gives up its slot. */
 export const slotWaitMs = 5000;
@@ -40,12 +35,7 @@ const keptFailedMs = 30_000;
  *   the rollout would otherwise wait forever. Calls then wait until the new replica has loaded, or P3 has restored the old one.
  * - P6: If replicas share a Pod and another Pod has become ready since, move one of them.
  */
-export function plan(seen: Seen, status: FunctionStatus, now: number): Plan {
-  const deadlines: number[] = [];
-  const isDue = (time: number): boolean => {
-    if (time > now) deadlines.push(time);
-    return time <= now;
-  };
+export function plan(seen: Seen, status: FunctionStatus, { now, hasPassed, wakeAt }: PassTimer): ReplicaChange[] {
   const [latest, deployed] = [latestRevision(status), deployedRevision(status)];
   const wanted = wantedReplicas(seen, status);
   const desired = Math.min(seen.desired, wanted);
@@ -64,7 +54,7 @@ export function plan(seen: Seen, status: FunctionStatus, now: number): Plan {
   const maySpareOne = blocked !== undefined && (desired > 1 || seen.isRuntimeStuck());
   const minimum = maySpareOne ? Math.max(0, desired - 1) : desired;
   // No event reports that the Runtime has become stuck.
-  if (blocked !== undefined) deadlines.push(now + slotWaitMs);
+  if (blocked !== undefined) wakeAt(now + slotWaitMs);
   const serving = [...current, ...standIns].filter((replica) => isReady(replica) && staying.includes(replica)).length;
   const gap = Math.max(0, minimum - serving);
   const fallbacks = outdated.filter((replica) => !isReady(replica) && replica.hash === deployed?.hash).slice(0, gap);
@@ -72,11 +62,11 @@ export function plan(seen: Seen, status: FunctionStatus, now: number): Plan {
   const kept = new Set([...current, ...standIns, ...fallbacks]);
   if (blocked !== undefined && serving > minimum && kept.size === live.length && !freesSlotSoon(seen)) {
     const inTheWay = standIns.findLast((other) => !other.isLeaving && fitsInPlaceOf(blocked, other));
-    if (inTheWay !== undefined && isDue(createdAt(blocked) + slotWaitMs)) kept.delete(inTheWay);
+    if (inTheWay !== undefined && hasPassed(createdAt(blocked) + slotWaitMs)) kept.delete(inTheWay);
   }
 
   const start = (revision: FunctionRevision | undefined, count: number): FunctionRevision[] => {
-    if (revision === undefined || count <= 0 || !isDue(retryTime(revision))) return [];
+    if (revision === undefined || count <= 0 || !hasPassed(retryTime(revision))) return [];
     if (!isFailing(seen, revision)) return Array.from({ length: count }, () => revision);
     return [...kept].some((replica) => replica.hash === revision.hash && !isReady(replica)) ? [] : [revision];
   };
@@ -86,14 +76,13 @@ export function plan(seen: Seen, status: FunctionStatus, now: number): Plan {
   ];
 
   const first = (status.createdReplicas ?? 0) + 1;
-  const changes: ReplicaChange[] = [
+  return [
     ...starts.map((revision, offset) => ({ type: "create", revision, index: first + offset }) as const),
     ...live
       .filter((replica) => !kept.has(replica))
       .map((replica) => ({ type: "retire", run: replica.run, why: whyRetired(replica, seen, status) }) as const),
-    ...expiredReplicas(seen, status, isDue).map(({ run }) => ({ type: "delete", run }) as const),
+    ...expiredReplicas(seen, status, hasPassed).map(({ run }) => ({ type: "delete", run }) as const),
   ];
-  return { changes, deadlines };
 }
 
 const isReady = ({ state }: Pick<Replica, "state">): boolean => state === "ready";
@@ -153,18 +142,18 @@ function whyRetired({ hash, isLeaving }: Replica, seen: Seen, { phase, revision 
 }
 
 /** Returns the finished replicas, except for the newest ones and those that a recent or current failure refers to. */
-function expiredReplicas(seen: Seen, status: FunctionStatus, isDue: (time: number) => boolean): Replica[] {
+function expiredReplicas(seen: Seen, status: FunctionStatus, hasPassed: (time: number) => boolean): Replica[] {
   if (status.phase === "Terminating") return []; // the garbage collector deletes them
   const cited = [latestRevision(status), deployedRevision(status)].flatMap((revision) => {
     const time = revision && forgetTime(seen, status, revision);
-    return time !== undefined && isDue(time) ? [] : (revision?.failure?.run ?? []);
+    return time !== undefined && hasPassed(time) ? [] : (revision?.failure?.run ?? []);
   });
   const finished = seen.replicas.filter(
     ({ state, run }) => state === "finished" && run.metadata.deletionTimestamp === undefined,
   );
   const isStale = ({ hash, run }: Replica): boolean => {
     const failure = status.revisions?.find((revision) => revision.hash === hash)?.failure;
-    return !cited.includes(run.metadata.name) && isDue((parseTime(failure?.time) ?? 0) + keptFailedMs);
+    return !cited.includes(run.metadata.name) && hasPassed((parseTime(failure?.time) ?? 0) + keptFailedMs);
   };
   return [
     ...finished.filter((replica) => hasFailed(replica) && isStale(replica)),

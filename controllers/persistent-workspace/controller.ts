@@ -14,6 +14,7 @@ import { recordWarning, workspaceWarning } from "#controllers/status-events.ts";
 import { type Pod, pods, type ReplicaSet } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";
+import { keysOf } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import type { PassTime } from "#kube/pass-time.ts";
@@ -27,8 +28,7 @@ import {
   persistentWorkspaceStatus,
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace.ts";
-import { nextDeadline } from "./deadlines.ts";
-import { podProgress } from "./dedicated-pod.ts";
+import { podProgress, type SeenPod } from "./dedicated-pod.ts";
 import { isOfRunningJob, isPending, jobsPerPod, podsForJobs } from "./jobs.ts";
 import { endOfUse, LastUse } from "./last-use.ts";
 import { lossOfPod, type Seen, workspaceObservers } from "./observe.ts";
@@ -38,6 +38,8 @@ import { UsagePace } from "./usage-pace.ts";
 /** The observed state, and whether it includes more than the caches contain. */
 interface Gathered extends Seen {
   readonly cacheIsStale: boolean;
+  /** Set if the workspace is waiting for a dedicated Pod of an existing Runtime. */
+  readonly dedicated?: SeenPod;
 }
 
 export interface WorkspaceController extends Controller {
@@ -64,7 +66,8 @@ export function createPersistentWorkspace(
   const binding = new Map<string, string | undefined>();
   /** The last rejection of each workspace's ReplicaSet, by workspace UID. After a restart, the pool reports it again. */
   const refusals = new Map<string, string>();
-  const controller = createController({ name: "persistent-workspace", reconcile, workers: 4, ...deps });
+  const resyncKeys = () => keysOf(informers.workspaces);
+  const controller = createController({ name: "persistent-workspace", reconcile, resyncKeys, workers: 4, ...deps });
 
   informers.workspaces.onChange((old, next) => {
     // The end of a job frees a slot for the jobs that are waiting for more Pods.
@@ -190,7 +193,7 @@ export function createPersistentWorkspace(
     return { ...seen, cacheIsStale: true, podNamed: () => live };
   }
 
-  function gatherDedicated(workspace: PersistentWorkspace, runtime: Runtime | undefined): Partial<Seen> {
+  function gatherDedicated(workspace: PersistentWorkspace, runtime: Runtime | undefined): Partial<Gathered> {
     const { uid } = workspace.metadata;
     const isTaken = (pod: Pod) => setOf(pod) !== undefined && reservationOf(setOf(pod)) !== uid;
     if (runtime === undefined || !isPending(workspace)) return { isTaken };
@@ -200,12 +203,7 @@ export function createPersistentWorkspace(
     const pod = informers.pods
       .byIndex("owner", set?.metadata.uid ?? "")
       .find((one) => !isDeleting(one) && !hasEnded(one));
-    const progress = podProgress(
-      { workspace, runtime, hasContainers, set, pod, refusal: refusals.get(uid) },
-      clock.now(),
-    );
-    const isUsable = pod !== undefined && isReady(pod) && !isDraining(pod) && !progress.hasFailed;
-    return isUsable ? { candidates: [pod], areOutdated: false, awaitsMorePods: () => false } : { progress };
+    return { dedicated: { workspace, runtime, hasContainers, set, pod, refusal: refusals.get(uid) } };
   }
 
   /** Whether jobs fill the Pod, and the Runtime's jobs will get more Pods than are ready now. */
@@ -237,11 +235,12 @@ export function createPersistentWorkspace(
     return set?.metadata.uid === owner?.uid ? set : undefined;
   }
 
-  function step(seen: Seen, { now }: PassTime) {
+  function step(gathered: Gathered, time: PassTime) {
+    const seen = { ...gathered, ...time, ...(gathered.dedicated && observeDedicated(gathered.dedicated, time)) };
     const settled = settle({
       machine: persistentWorkspaceMachine,
       snapshot: restorePersistentWorkspace(seen.workspace.status),
-      observe: (snapshot) => nextEvent(persistentWorkspaceMachine, snapshot, workspaceObservers, { ...seen, now }),
+      observe: (snapshot) => nextEvent(persistentWorkspaceMachine, snapshot, workspaceObservers, seen),
     });
     const status = persistentWorkspaceStatus(settled.snapshot);
     // Helm and Flux wait until the status reflects an edit. Only the controller edits the workspace of a job.
@@ -254,7 +253,7 @@ export function createPersistentWorkspace(
       (status.observedGeneration ?? generation) !== generation;
     return {
       changed: settled.changed || wasEdited,
-      status: withHistory("PersistentWorkspace", seen.workspace, status, settled.taken, now),
+      status: withHistory("PersistentWorkspace", seen.workspace, status, settled.taken, time.now),
       // The new phase repeats an effect until the object shows its result.
       effects: [...new Map(settled.effects.map((effect) => [effect.type, effect])).values()],
     };
@@ -320,13 +319,8 @@ export function createPersistentWorkspace(
     }
   }
 
-  function nextWake(status: PersistentWorkspaceStatus, seen: Gathered, now: number): Outcome {
-    const deadline = nextDeadline(seen, status, now) ?? Number.POSITIVE_INFINITY;
-    const again = seen.cacheIsStale && status.phase !== "Lost" ? now + recheckIntervalMs : Number.POSITIVE_INFINITY;
-    const due = Math.min(deadline, again);
-    return due === Number.POSITIVE_INFINITY
-      ? done
-      : after(due - now, "usage update, TTL expiry, the end of a wait for Pods, or a delayed watch event");
+  function nextWake({ phase }: PersistentWorkspaceStatus, { cacheIsStale }: Gathered): Outcome {
+    return cacheIsStale && phase !== "Lost" ? after(recheckIntervalMs, "a delayed watch event") : done;
   }
 
   const runtimeOf = ({ metadata }: Pod | ReplicaSet) => {
@@ -335,6 +329,12 @@ export function createPersistentWorkspace(
   };
 
   return { ...controller, onPodRefused };
+}
+
+function observeDedicated(seen: SeenPod, time: PassTime): Partial<Seen> {
+  const [{ pod }, progress] = [seen, podProgress(seen, time)];
+  const isUsable = pod !== undefined && isReady(pod) && !isDraining(pod) && !progress.hasFailed;
+  return isUsable ? { candidates: [pod], areOutdated: false, awaitsMorePods: () => false } : { progress };
 }
 
 const isCandidate = (pod: Pod) =>

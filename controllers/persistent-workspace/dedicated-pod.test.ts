@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { timestamp } from "#api/time.ts";
 import { makePod, makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import type { ContainerStatus } from "#kube/builtin.ts";
+import { timed } from "#kube/testing/timed.ts";
 import { podProgress, type SeenPod } from "./dedicated-pod.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");
@@ -19,6 +20,8 @@ const seen: SeenPod = {
 };
 const exit = { terminated: { exitCode: 3, message: "no password\n" } };
 
+const progressAt = (given: SeenPod, now: number) => timed(now, (time) => podProgress(given, time));
+
 test.each<[string, Partial<ContainerStatus>, number | undefined, RegExp]>([
   ["a large image", { state: { waiting: { reason: "ContainerCreating" } } }, undefined, /starting/],
   ["a missing image", { state: { waiting: { reason: "ImagePullBackOff" } } }, 60_000, /db \(redis\) cannot start/],
@@ -35,18 +38,18 @@ test.each<[string, Partial<ContainerStatus>, number | undefined, RegExp]>([
       containerStatuses: [{ name: "service-db", image: "redis", ready: false, restartCount: 0, ...status }],
     },
   };
-  const at = (ms: number) => podProgress({ ...seen, pod }, start + ms);
+  const at = (ms: number) => progressAt({ ...seen, pod }, start + ms);
   expect(at(failsAfterMs ?? 1e9)).toMatchObject({ hasFailed: failsAfterMs !== undefined, message });
   expect(at(failsAfterMs ?? 1e9).message).toMatch(message);
-  if (failsAfterMs) expect(at(failsAfterMs - 1)).toMatchObject({ hasFailed: false, deadline: start + failsAfterMs });
+  if (failsAfterMs) expect(at(failsAfterMs - 1)).toMatchObject({ hasFailed: false, nextDeadlineMs: 1 });
 });
 
 test("a workspace waits for a slot or a quota, but fails if a policy rejects its Pod", () => {
   const rejected = (message: string) => {
     const status = { replicas: 0, conditions: [{ type: "ReplicaFailure", status: "True" as const, message }] };
-    return podProgress({ ...seen, set: { ...makeReplicaSet(), status } }, start);
+    return progressAt({ ...seen, set: { ...makeReplicaSet(), status } }, start);
   };
-  expect(podProgress({ ...seen, set: undefined }, start).message).toContain("allows 3 in isolatedPods.max");
+  expect(progressAt({ ...seen, set: undefined }, start).message).toContain("allows 3 in isolatedPods.max");
   expect(rejected('pods "p" is forbidden: exceeded quota: q').hasFailed).toBe(false);
   expect(rejected('pods "p" is forbidden: violates PodSecurity')).toEqual({
     hasFailed: true,
@@ -60,27 +63,27 @@ test.each([
   "etcdserver: request timed out",
 ])("a workspace waits if the creation of its Pod fails temporarily: %s", (message) => {
   const status = { replicas: 0, conditions: [{ type: "ReplicaFailure", status: "True" as const, message }] };
-  expect(podProgress({ ...seen, set: { ...makeReplicaSet(), status } }, start).hasFailed).toBe(false);
+  expect(progressAt({ ...seen, set: { ...makeReplicaSet(), status } }, start).hasFailed).toBe(false);
 });
 
 test("a ready Pod has not failed, even if pulling the image of a service took longer than the limit", () => {
   const containerStatuses = [{ name: "runtime", image: "bash", ready: true, restartCount: 0, state: running }];
   const after = (ready: boolean) => {
     const pod = makePod("p", { ready });
-    return podProgress({ ...seen, pod: { ...pod, status: { ...pod.status, containerStatuses } } }, start + 600_000);
+    return progressAt({ ...seen, pod: { ...pod, status: { ...pod.status, containerStatuses } } }, start + 600_000);
   };
   expect([after(true).hasFailed, after(false).hasFailed]).toEqual([false, true]);
 });
 
 test("a workspace reports no wait while the pool is choosing its Pod, but reports a failing pull at once", () => {
   const workspace = { ...seen.workspace, metadata: { name: "w", uid: "w", creationTimestamp: timestamp(start) } };
-  expect(podProgress({ ...seen, workspace, set: undefined }, start)).toEqual({
+  expect(progressAt({ ...seen, workspace, set: undefined }, start)).toEqual({
     hasFailed: false,
-    deadline: start + 2000,
+    nextDeadlineMs: 2000,
   });
   const service = { name: "service-db", ready: false, restartCount: 0, state: { waiting: { reason: "ErrImagePull" } } };
   const pod = { metadata: { name: "p", uid: "p" }, spec: { containers: [] }, status: { containerStatuses: [service] } };
-  expect(podProgress({ ...seen, pod }, start)).toMatchObject({
+  expect(progressAt({ ...seen, pod }, start)).toMatchObject({
     hasFailed: false,
     message: expect.stringContaining("ErrImagePull"),
   });

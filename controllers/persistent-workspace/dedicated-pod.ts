@@ -1,4 +1,5 @@
 /** Determines how far the dedicated Pod of an unbound workspace has got. */
+
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { podContainers, servicePrefix } from "#api/pod-layout.ts";
@@ -7,6 +8,7 @@ import { parseTime } from "#api/time.ts";
 import { whyPodIsRejected } from "#api/workspace-pod.ts";
 import { isReady } from "#controllers/pods.ts";
 import { type ContainerStatus, conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 
 /** How long an image may fail to be pulled, because a registry can fail briefly. */
 const pullErrorMs = 60_000;
@@ -20,8 +22,6 @@ export interface PodProgress {
   readonly hasFailed: boolean;
   /** It does not name the Pod, because the status of a workflow repeats it. Absent if there is nothing to report yet. */
   readonly message?: string;
-  /** The time at which the progress changes, even if nothing else does. */
-  readonly deadline?: number;
 }
 
 export interface SeenPod {
@@ -40,7 +40,7 @@ const isFinal = (message: string): boolean =>
   /forbidden|denied|invalid/i.test(message) && !/exceeded quota|unknown for quota|Internal error/.test(message);
 
 /** A Pod without the workspace's own containers never fails the workspace, because the pool replaces such a Pod. */
-export function podProgress(seen: SeenPod, now: number): PodProgress {
+export function podProgress(seen: SeenPod, { now, hasPassed }: PassTime): PodProgress {
   const { workspace, runtime, hasContainers, set, pod } = seen;
   const { pod: containers } = workspace.spec;
   const rejection = containers && whyPodIsRejected(containers, runtime, hasContainers);
@@ -49,7 +49,7 @@ export function podProgress(seen: SeenPod, now: number): PodProgress {
     return { hasFailed: isFinal(seen.refusal), message: `Kubernetes rejected the isolated Pod: ${seen.refusal}` };
   if (set === undefined) {
     const deadline = (parseTime(workspace.metadata.creationTimestamp) ?? 0) + reserveMs;
-    if (now < deadline) return { hasFailed: false, deadline };
+    if (!hasPassed(deadline)) return { hasFailed: false };
     const limit = `Runtime ${runtime.metadata.name} allows ${isolatedPodsOf(runtime.spec).max} in isolatedPods.max`;
     return { hasFailed: false, message: `waiting for an isolated Pod; ${limit}` };
   }
@@ -77,7 +77,7 @@ export function podProgress(seen: SeenPod, now: number): PodProgress {
   const [first] = problems.toSorted((a, b) => a.deadline - b.deadline);
   if (first === undefined) return starting;
   const { deadline, message, isError } = first;
-  return now >= deadline ? { hasFailed: true, message } : { ...starting, ...(isError && { message }), deadline };
+  return hasPassed(deadline) ? { hasFailed: true, message } : { ...starting, ...(isError && { message }) };
 }
 
 interface Problem {

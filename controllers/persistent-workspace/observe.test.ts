@@ -4,6 +4,7 @@ import { workspaceFinalizer } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
 import { timestamp } from "#api/time.ts";
 import type { Pod } from "#kube/builtin.ts";
+import { passTime } from "#kube/pass-time.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import {
@@ -11,7 +12,6 @@ import {
   persistentWorkspaceStatus,
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace.ts";
-import { nextDeadline } from "./deadlines.ts";
 import { type Seen, workspaceObservers } from "./observe.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");
@@ -20,7 +20,7 @@ const ago = (ms: number) => timestamp(now - ms);
 const observe = (given: Seen, status: PersistentWorkspaceStatus, time: number) =>
   nextEvent(persistentWorkspaceMachine, restorePersistentWorkspace(status), workspaceObservers, {
     ...given,
-    now: time,
+    ...passTime(time),
   });
 
 function pod(
@@ -170,9 +170,27 @@ test("the path matches the specification literally", () => {
   expect(event).toMatchObject({ path: "/workspace/persistent/w" });
 });
 
+function due(given: Given, status: PersistentWorkspaceStatus): number | undefined {
+  const time = passTime(now);
+  nextEvent(persistentWorkspaceMachine, restorePersistentWorkspace(status), workspaceObservers, {
+    ...seen(given),
+    ...time,
+  });
+  return time.nextDeadline();
+}
+
+test.each(["Lost", "Released"] as const)(
+  "a %s workspace that was never bound has no deadline for its Runs",
+  (phase) => {
+    const deadlines = [0, 1].map((activeRuns) =>
+      due({ activeRuns, lastCompletion: now, usageDue: now + 1 }, { phase }),
+    );
+    expect(deadlines).toEqual([undefined, undefined]);
+  },
+);
+
 test("the next pass is due at the earliest of the count update, the unused delay and the TTL", () => {
   const ttl = { ttlSecondsAfterUnused: 3600 };
-  const due = (given: Given, status: PersistentWorkspaceStatus) => nextDeadline(seen(given), status, now);
   expect(due({ activeRuns: 1, usageDue: now + 3000 }, bound)).toBe(now + 3000);
   expect(due({ lastCompletion: now - 400 }, { ...bound, activeRuns: 1 })).toBe(now + 600);
   expect(due({ spec: ttl }, bound)).toBe(now - 100_000 + 3_600_000);

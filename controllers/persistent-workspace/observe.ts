@@ -7,9 +7,10 @@ import { parseTime, timestamp } from "#api/time.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { describeEnd, hasEnded, isDeleting, isEvicted, isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { persistentWorkspaceMachine } from "#machines/persistent-workspace.ts";
-import type { LoseReason, Retention, WorkspaceFields } from "#machines/persistent-workspace-status.ts";
+import type { LoseReason, WorkspaceFields } from "#machines/persistent-workspace-status.ts";
 import type { PodProgress } from "./dedicated-pod.ts";
 import { isOfRunningJob, maxGrowthWaitMs } from "./jobs.ts";
 
@@ -42,13 +43,13 @@ export const unusedDelayMs = 1000;
 /** The same delay while the workspace's job is running. The steps of a large workflow can be seconds apart. */
 const betweenStepsMs = 30_000;
 
-export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Seen & { readonly now: number }> = {
+export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Seen & PassTime> = {
   DELETED: ({ workspace, now }) => (isDeleted(workspace) ? { now } : undefined),
   NOT_DELETED: ({ workspace }) => (isDeleted(workspace) ? undefined : {}),
   FINALIZER_LEFT: ({ workspace }) => (hasFinalizer(workspace) ? {} : undefined),
   BIND: (seen) => {
     const { workspace, now } = seen;
-    const pod = choosePod(seen, now);
+    const pod = choosePod(seen);
     if (pod === undefined) return undefined;
     return {
       runtime: workspace.spec.runtime,
@@ -72,7 +73,7 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
         : ({ reason: "RuntimeNotFound", message: `there is no Runtime ${runtime}` } as const);
       return status.reason === wait.reason ? undefined : { ...wait, now };
     }
-    if (choosePod(seen, now) !== undefined) return undefined;
+    if (choosePod(seen) !== undefined) return undefined;
     const message = areOutdated
       ? `waiting for Runtime ${runtime} to replace its outdated Pods`
       : `other jobs fill the Pod for this workspace; waiting for Runtime ${runtime} to add Pods`;
@@ -83,15 +84,17 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
     const loss = lossOfPod(seen, status);
     return loss && { ...loss, now: seen.now };
   },
-  TTL_SEEN: (seen) => {
-    const retention = retentionOf(seen);
-    return retention && { ...retention, now: seen.now };
+  TTL_SEEN: ({ workspace, activeRuns, lastCompletion = 0, now, hasPassed }, { lastUsedTime, boundTime }) => {
+    const { ttlSecondsAfterUnused: ttlSeconds, cleanupPolicy = "DeleteAfterTTL" } = workspace.spec;
+    if (ttlSeconds === undefined || isDeleted(workspace)) return undefined;
+    const lastUse = Math.max(lastCompletion, parseTime(lastUsedTime) ?? 0, parseTime(boundTime) ?? 0);
+    return { ttlSeconds, cleanupPolicy, activeRuns, hasElapsed: hasPassed(lastUse + ttlSeconds * 1000), now };
   },
-  USE: ({ activeRuns, usageDue, now }, { boundPod }) =>
-    boundPod !== undefined && activeRuns > 0 && now >= usageDue ? { activeRuns, now } : undefined,
+  USE: ({ activeRuns, usageDue, now, hasPassed }, { boundPod }) =>
+    boundPod !== undefined && activeRuns > 0 && hasPassed(usageDue) ? { activeRuns, now } : undefined,
   UNUSED: (seen, status) => {
     const { lastCompletion, now } = seen;
-    if (status.boundPod === undefined || now < unusedDue(seen, status, now)) return undefined;
+    if (status.boundPod === undefined || !seen.hasPassed(unusedDue(seen, status, now))) return undefined;
     // Runs that were deleted while no controller was running leave no completionTime, so they count as ending now.
     return { lastUsedTime: timestamp(lastCompletion ?? now), now };
   },
@@ -107,14 +110,20 @@ const hasFinalizer = (workspace: PersistentWorkspace) =>
 
 const isDeleted = (workspace: PersistentWorkspace) => workspace.metadata.deletionTimestamp !== undefined;
 
-export const endOfGrowthWait = ({ metadata }: PersistentWorkspace) =>
+const endOfGrowthWait = ({ metadata }: PersistentWorkspace) =>
   (parseTime(metadata.creationTimestamp) ?? 0) + maxGrowthWaitMs;
 
 /** Returns the same Pod for the same candidates. For a limited time, it returns none if better Pods are on their way. */
-function choosePod({ workspace, candidates, areOutdated, awaitsMorePods }: Seen, now: number): Pod | undefined {
+function choosePod({
+  workspace,
+  candidates,
+  areOutdated,
+  awaitsMorePods,
+  hasPassed,
+}: Seen & PassTime): Pod | undefined {
   const sorted = [...candidates].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const pick = sorted[fnv1a32(workspace.metadata.uid) % sorted.length];
-  return pick && now < endOfGrowthWait(workspace) && (areOutdated || awaitsMorePods(pick)) ? undefined : pick;
+  return pick && (areOutdated || awaitsMorePods(pick)) && !hasPassed(endOfGrowthWait(workspace)) ? undefined : pick;
 }
 
 /** Determines why the bound Pod no longer holds the files. Returns undefined if it still does, or if there never was one. */
@@ -143,18 +152,8 @@ function isPodReady(seen: Seen, { boundPod = "" }: WorkspaceFields): boolean {
   return pod !== undefined && isReady(pod);
 }
 
-export function retentionOf({ workspace, activeRuns, lastCompletion = 0 }: Seen): Retention | undefined {
-  const { ttlSecondsAfterUnused: ttlSeconds, cleanupPolicy = "DeleteAfterTTL" } = workspace.spec;
-  if (ttlSeconds === undefined || isDeleted(workspace)) return undefined;
-  return { ttlSeconds, cleanupPolicy, activeRuns, lastCompletion };
-}
-
 /** Returns when to report that the last Run has ended, which is never if a Run is active or the status shows that end. */
-export function unusedDue(
-  { workspace, activeRuns, lastCompletion }: Seen,
-  status: WorkspaceFields,
-  now: number,
-): number {
+function unusedDue({ workspace, activeRuns, lastCompletion }: Seen, status: WorkspaceFields, now: number): number {
   const recorded = parseTime(status.lastUsedTime) ?? 0;
   if (activeRuns > 0 || (!status.activeRuns && (lastCompletion ?? 0) <= recorded)) return Number.POSITIVE_INFINITY;
   const delayMs = isOfRunningJob(workspace) ? betweenStepsMs : unusedDelayMs;

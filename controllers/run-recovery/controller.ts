@@ -11,13 +11,15 @@ import { recordWarning, runWarning } from "#controllers/status-events.ts";
 import { pods } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";
+import { keysOf } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { after, done, type Outcome } from "#kube/outcome.ts";
+import { after, byDeadline, done, type Outcome } from "#kube/outcome.ts";
+import { type PassTime, passTime } from "#kube/pass-time.ts";
 import { withHistory } from "#machines/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { type RunSnapshot, restoreRun, runMachine, runStatus } from "#machines/run.ts";
-import { mustPauseForDrain, nextDeadline, pauseDeadline } from "./deadlines.ts";
+import { mustPauseForDrain, pauseDeadline } from "./auto-pause.ts";
 import { recoveryObservers, type Seen } from "./observe.ts";
 import { Sightings } from "./sightings.ts";
 
@@ -26,14 +28,15 @@ interface Gathered extends Seen {
   readonly cacheIsStale: boolean;
 }
 
-const observe = (seen: Seen, snapshot: RunSnapshot, now: number) =>
-  nextEvent(runMachine, snapshot, recoveryObservers, { ...seen, now }, "controller");
+const observe = (seen: Seen, snapshot: RunSnapshot, time: PassTime) =>
+  nextEvent(runMachine, snapshot, recoveryObservers, { ...seen, ...time }, "controller");
 
 /** Unassigns Runs from lost Pods, ends Runs whose Runtime was deleted, resumes sessions, and pauses sessions automatically. */
 export function createRunRecovery(deps: ControllerDeps, informers: Informers): Controller {
   const { client, clock } = deps;
   const runClient = client.of(runs);
-  const controller = createController({ name: "run-recovery", reconcile, workers: 8, ...deps });
+  const resyncKeys = () => keysOf(informers.runs, isAtRisk);
+  const controller = createController({ name: "run-recovery", reconcile, resyncKeys, workers: 8, ...deps });
   const sightings = new Sightings();
 
   informers.runs.onChange((old, next) => {
@@ -70,16 +73,17 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const outcome = await recover(key, signal);
-    await pauseIfDue(key);
-    return outcome;
+    const time = passTime(clock.now());
+    await pauseIfDue(key, time);
+    return byDeadline(outcome, time.nextDeadline(), clock.now());
   }
 
   /** The request goes into the spec, so that the session stays paused until its user resumes it. */
-  async function pauseIfDue(key: string): Promise<void> {
+  async function pauseIfDue(key: string, time: PassTime): Promise<void> {
     const run = informers.runs.get(key);
     if (run === undefined) return;
     const { namespace, resourceVersion } = run.metadata;
-    const hasTimedOut = clock.now() >= (pauseDeadline(run) ?? Number.POSITIVE_INFINITY);
+    const hasTimedOut = time.hasPassed(pauseDeadline(run));
     if (!hasTimedOut && !mustPauseForDrain(run, informers.pods.get(`${namespace}/${run.status?.assignedPod}`))) return;
     await orNothing(runClient.patch(run.metadata, { metadata: { resourceVersion }, spec: { paused: true } }));
   }
@@ -88,14 +92,14 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     return drive<Gathered, RunStatus, never>(
       {
         gather: () => gather(key),
-        step: (seen, { now }) => {
+        step: (seen, time) => {
           const settled = settle({
             machine: runMachine,
             snapshot: restoreRun(seen.run.status),
-            observe: (snapshot) => observe(seen, snapshot, now),
+            observe: (snapshot) => observe(seen, snapshot, time),
           });
-          const status = withHistory("Run", seen.run, runStatus(settled.snapshot), settled.taken, now);
-          return { changed: settled.changed, status: withKstatus("Run", status, now), effects: [] };
+          const status = withHistory("Run", seen.run, runStatus(settled.snapshot), settled.taken, time.now);
+          return { changed: settled.changed, status: withKstatus("Run", status, time.now), effects: [] };
         },
         persist: async ({ run }, status) => {
           const written = await runClient.update(withStatus(run, status), "status");
@@ -103,15 +107,8 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
           recordWarning(deps.recorder, runs, run, runWarning(run.status, status));
         },
         run: async () => {},
-        nextWake: (status, seen, now) => {
-          const deadline = nextDeadline(seen, status) ?? Number.POSITIVE_INFINITY;
-          const again =
-            seen.cacheIsStale && !isTerminal(status.phase) ? now + recheckIntervalMs : Number.POSITIVE_INFINITY;
-          const due = Math.min(deadline, again);
-          return due === Number.POSITIVE_INFINITY
-            ? done
-            : after(due - now, "a lost Pod, an unresponsive agent or a delayed watch event");
-        },
+        nextWake: ({ phase }, { cacheIsStale }) =>
+          cacheIsStale && !isTerminal(phase) ? after(recheckIntervalMs, "a delayed watch event") : done,
       },
       clock,
       signal,
@@ -130,7 +127,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
       runtimeExists: informers.runtimes.get(inNamespace(run.spec.runtime)) !== undefined,
       runningSince: sightings.since(run),
     };
-    if (observe(cached, restoreRun(run.status), clock.now()) === undefined) return cached;
+    if (observe(cached, restoreRun(run.status), passTime(clock.now())) === undefined) return cached;
     const namespace = run.metadata.namespace;
     const [live, pod, runtime] = await Promise.all([
       orNothing(runClient.get({ namespace, name: run.metadata.name })),

@@ -3,6 +3,7 @@ import { retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import { describeEnd, hasEnded, isEvicted, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { LostReason, runMachine } from "#machines/run.ts";
 import type { RunFields } from "#machines/run-status.ts";
@@ -19,10 +20,10 @@ export interface Seen {
   readonly runningSince: number | undefined;
 }
 
-export const recoveryObservers: Observers<typeof runMachine, Seen & { readonly now: number }> = {
+export const recoveryObservers: Observers<typeof runMachine, Seen & PassTime> = {
   POD_LOST: (seen, status) => {
     const { run, runtimeExists, now } = seen;
-    const lost = lostPod(seen, status, now) ?? silent(seen, status, now);
+    const lost = lostPod(seen, status) ?? silent(seen, status);
     if (lost === undefined) return undefined;
     // The Pod was deleted along with its Runtime.
     const reason = runtimeExists ? lost.reason : "RuntimeDeleted";
@@ -41,7 +42,7 @@ interface Lost {
 }
 
 /** A Pod that is merely not ready is not lost, because it may still be executing Runs. */
-function lostPod({ pod }: Seen, status: RunFields, now: number): Lost | undefined {
+function lostPod({ pod, hasPassed }: Seen & PassTime, status: RunFields): Lost | undefined {
   const name = status.assignedPod;
   if (pod === undefined) return { reason: "PodDeleted", message: `Pod ${name} was deleted` };
   if (pod.metadata.uid !== status.assignedPodUID) {
@@ -50,7 +51,7 @@ function lostPod({ pod }: Seen, status: RunFields, now: number): Lost | undefine
   if (hasEnded(pod)) return { reason: endReason(pod), message: `Pod ${name} has ended: ${describeEnd(pod)}` };
   if (isTainted(pod)) return { reason: "NodeLost", message: `Pod ${name} was removed because its node is lost` };
   const deletion = parseTime(pod.metadata.deletionTimestamp);
-  if (deletion !== undefined && now >= deletion + lostAfterDeletionMs) {
+  if (deletion !== undefined && hasPassed(deletion + lostAfterDeletionMs)) {
     return { reason: "NodeLost", message: `Pod ${name} is still terminating long after its grace period` };
   }
   return undefined;
@@ -58,9 +59,8 @@ function lostPod({ pod }: Seen, status: RunFields, now: number): Lost | undefine
 
 const endReason = (pod: Pod): LostReason => (isEvicted(pod) ? "PodEvicted" : "PodDeleted");
 
-function silent(seen: Seen, status: RunFields, now: number): Lost | undefined {
-  const deadline = silenceDeadline(seen, status);
-  if (deadline === undefined || now < deadline) return undefined;
+function silent(seen: Seen & PassTime, status: RunFields): Lost | undefined {
+  if (!seen.hasPassed(silenceDeadline(seen, status))) return undefined;
   return {
     reason: "NodeLost",
     message: `the attempt is long past its timeout, and the kruntimes agent in Pod ${status.assignedPod} has not reported a result`,
@@ -68,7 +68,7 @@ function silent(seen: Seen, status: RunFields, now: number): Lost | undefined {
 }
 
 /** Returns when the agent must have reported a result or an endpoint. */
-export function silenceDeadline({ run, runningSince }: Seen, status: RunFields): number | undefined {
+function silenceDeadline({ run, runningSince }: Seen, status: RunFields): number | undefined {
   const timeout = timeoutOf(run.spec);
   if (status.endpoint !== undefined || runningSince === undefined || timeout === undefined) return undefined;
   return runningSince + timeout + silenceMs;

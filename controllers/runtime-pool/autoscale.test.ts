@@ -5,6 +5,7 @@ import { leavingCost, settleMs } from "#api/retirement.ts";
 import { timestamp } from "#api/time.ts";
 import { workloadOf } from "#controllers/scheduler/workload.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
+import { timed } from "#kube/testing/timed.ts";
 import { autoscale, markKey, type ScaledPod, type SeenScaled } from "./autoscale.ts";
 import { plainRequest, type Request } from "./demand.ts";
 import { drainingSince } from "./observe.ts";
@@ -55,12 +56,14 @@ const observedMarks = (pods: readonly ScaledPod[]) =>
   new Map(pods.map((one) => [markKey(one), drainingSince(one) ?? now]));
 
 const plan = (change: Partial<SeenScaled>) =>
-  autoscale(
-    {
-      ...{ policy, capacity: { runs: 4, gpu: 1 }, waiting: [], podsForWorkspaces: 0 },
-      ...{ current: pool([]), old: [], idleSince: observedMarks(change.current?.pods ?? []), ...change },
-    },
-    now,
+  timed(now, (time) =>
+    autoscale(
+      {
+        ...{ policy, capacity: { runs: 4, gpu: 1 }, waiting: [], podsForWorkspaces: 0 },
+        ...{ current: pool([]), old: [], idleSince: observedMarks(change.current?.pods ?? []), ...change },
+      },
+      time,
+    ),
   );
 
 const timedOut = new Map(["a", "b", "withoutPod"].map((key) => [key, now - policy.idleTimeoutMs]));

@@ -1,9 +1,11 @@
 /** Sizes the current ReplicaSet of a Runtime that has `spec.autoscaling`. */
+
 import type { Amounts } from "#api/quantity.ts";
 import { settleMs } from "#api/retirement.ts";
 import type { Autoscaling } from "#api/runtimes.ts";
 import { isReady } from "#controllers/pods.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import { pack, plainRequest, type Request } from "./demand.ts";
 import {
   drainingSince,
@@ -75,29 +77,24 @@ const fullestFirst = (a: ScaledPod, b: ScaledPod) =>
  * - A4: Remove the marked Pods when the marks have settled (see `api/retirement.ts`).
  * - A5: If there are more Pods than the maximum, drain the emptiest Pods. They keep their work for as long as it takes.
  */
-export function autoscale(seen: SeenScaled, now: number): ScalePlan {
+export function autoscale(seen: SeenScaled, { now, hasPassed }: PassTime): ScalePlan {
   const { policy, current } = seen;
   const living = (current?.pods ?? []).filter((one) => !isGone(one)).sort(fullestFirst);
   const kept = living.slice(0, policy.maxReplicas);
   const { needed, missing } = demandOf(seen, kept);
   if (current === undefined) {
     const changes = [{ kind: "create", replicas: missing } as const];
-    return { changes, replicas: missing, idleSince: new Map(), nextDeadlineMs: undefined };
+    return { changes, replicas: missing, idleSince: new Map() };
   }
   const { set } = current;
   const asked = set.spec.replicas ?? 1;
   if (living.length > asked) {
     // The ReplicaSet is deleting Pods, so it is too late to reuse them. Their deletion triggers another pass.
-    return { changes: [], replicas: asked, idleSince: seen.idleSince, nextDeadlineMs: undefined };
+    return { changes: [], replicas: asked, idleSince: seen.idleSince };
   }
 
   const changes: PoolChange[] = [];
-  const deadlines: number[] = [];
   const idleSince = new Map<string, number>();
-  const hasPassed = (time: number) => {
-    if (now < time) deadlines.push(time - now);
-    return now >= time;
-  };
   const firstSeen = (key: string) => {
     const since = seen.idleSince.get(key) ?? now;
     idleSince.set(key, since);
@@ -133,7 +130,6 @@ export function autoscale(seen: SeenScaled, now: number): ScalePlan {
     changes,
     replicas: kept.filter((one) => !leaving.has(one)).length + missing,
     idleSince,
-    nextDeadlineMs: deadlines.length === 0 ? undefined : Math.min(...deadlines),
   };
 }
 

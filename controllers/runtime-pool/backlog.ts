@@ -1,4 +1,5 @@
 /** Tracks the Runs that are waiting for a slot, so that the cost of a pass does not depend on their number. */
+
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
@@ -8,14 +9,13 @@ import { awaitsSlot } from "#controllers/informers.ts";
 import { DueSet } from "#controllers/scheduler/due-set.ts";
 import { pendingAction } from "#controllers/scheduler/policies/pending.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
+import type { PassTimer } from "#kube/pass-time.ts";
 import { fitsInto, type Request } from "./demand.ts";
 
 export interface Backlog {
   /** The Runs that are ready to be scheduled, and that fit on an empty shared Pod. Iterate before the next change. */
   readonly waiting: Iterable<Request>;
   readonly count: number;
-  /** The milliseconds until the back-off of another Run ends. */
-  readonly nextDeadlineMs: number | undefined;
 }
 
 /** The Runs of one Runtime, by UID. */
@@ -35,13 +35,14 @@ export class Backlogs {
     if (next !== undefined && awaitsSlot(next)) this.#add(next);
   }
 
-  of(runtime: Runtime, now: number): Backlog {
+  of(runtime: Runtime, { now, wakeAt }: PassTimer): Backlog {
     const queue = this.#queues.get(keyOf(runtime));
-    if (queue === undefined) return { waiting: [], count: 0, nextDeadlineMs: undefined };
+    if (queue === undefined) return { waiting: [], count: 0 };
     for (let uid = queue.due.take(now); uid !== undefined; uid = queue.due.take(now)) sort(queue, uid, now);
     const capacity = capacityOf(runtime.spec) ?? {};
     const sizes = [...queue.bySize.values()].filter(({ requests }) => fitsInto(capacity, requests));
     const due = queue.due.next();
+    if (due !== undefined) wakeAt(Math.ceil(due));
     return {
       waiting: {
         *[Symbol.iterator]() {
@@ -49,7 +50,6 @@ export class Backlogs {
         },
       },
       count: sizes.reduce((sum, { runs }) => sum + runs.size, 0),
-      nextDeadlineMs: due === undefined ? undefined : Math.ceil(due - now),
     };
   }
 

@@ -15,7 +15,9 @@ import { isPending } from "#controllers/persistent-workspace/jobs.ts";
 import { isIsolated, reservationOf } from "#controllers/pods.ts";
 import { apiVersionOf, type Pod, type PodTemplateSpec, type ReplicaSet } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
-import { after, done, type Outcome } from "#kube/outcome.ts";
+import { keysOf } from "#kube/informer.ts";
+import { after, byDeadline, done, type Outcome } from "#kube/outcome.ts";
+import { type PassTimer, passTime } from "#kube/pass-time.ts";
 import { autoscale, type SeenScaled } from "./autoscale.ts";
 import type { Backlog } from "./backlog.ts";
 import { claimsOf } from "./claims.ts";
@@ -79,7 +81,8 @@ export function createRuntimePool(
   const worklessSince = new Map<string, Map<string, number>>();
   /** Pods and Runs change much more often than their Runtime. */
   const templates = new WeakMap<Runtime, { readonly template: PodTemplateSpec; readonly hash: string }>();
-  const controller = createController({ name: "runtime-pool", reconcile, workers: 4, ...deps });
+  const resyncKeys = () => keysOf(informers.runtimes);
+  const controller = createController({ name: "runtime-pool", reconcile, resyncKeys, workers: 4, ...deps });
 
   const wake = (key: string) => controller.enqueue(key);
   const identities = settings.cluster && createIdentityKeeper(deps, settings.cluster, wake);
@@ -155,19 +158,20 @@ export function createRuntimePool(
       if (!isInUse) await identities?.release(key, signal);
       return done;
     }
+    const time = passTime(clock.now());
     const { template, hash } = templateOf(runtime);
     const { split, ...seen } = gather(runtime, hash);
-    const backlog = usage.backlogOf(runtime, clock.now());
-    const { replicas, plans: shared } = planShared(runtime, seen, backlog);
+    const backlog = usage.backlogOf(runtime, time);
+    const { replicas, plans: shared } = planShared(runtime, seen, backlog, time);
     const [sizing, ...others] = shared;
-    const plans: Plan[] = split && sizing ? [withCordoned(sizing, split, clock.now()), ...others] : shared;
-    if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeQuota(split?.actual.set, clock.now()));
-    if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeStuckPods(split?.actual, clock.now()));
+    const plans: Plan[] = split && sizing ? [withCordoned(sizing, split, time), ...others] : shared;
+    if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeQuota(split?.actual.set, time));
+    if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeStuckPods(split?.actual, time));
     const options = (["mountHome", "allowSudo"] as const).filter((option) => runtime.spec.isolatedPods?.[option]);
     const isolatedHash = options.length > 0 ? hash8([hash, ...options]) : hash;
     const claims = claimsOf(informers, runtime, settings.cluster !== undefined);
     const allIsolated = gatherIsolated(runtime, isolatedHash);
-    const apart = planIsolated(key, { ...allIsolated, claims });
+    const apart = planIsolated(key, { ...allIsolated, claims }, time);
     const podOf = (workspace: string | undefined) => claims.find(({ uid }) => uid === workspace)?.pod;
     // A Pod with the containers of a workspace says nothing about the Runtime's health. The workspace reports its problems.
     const isolated = {
@@ -184,8 +188,8 @@ export function createRuntimePool(
       changes.length === 0
         ? undefined
         : change(runtime, dedicatedTemplate(runtime, pod), isolatedHash, { changes }, signal);
-    const reader = observeReader(runtime, setsOf(runtime).find(isReader), clock.now());
-    const eviction = planEviction(runtime);
+    const reader = observeReader(runtime, setsOf(runtime).find(isReader), time);
+    const eviction = planEviction(runtime, time);
     const identityProblem = await identities?.ensure(runtime, signal);
     const budgetProblem = await identities?.ensureBudget(runtime, signal);
     const problem =
@@ -212,7 +216,7 @@ export function createRuntimePool(
       runtime,
       allPods.map(({ pod }) => pod),
       isolated.wasUsed,
-      clock.now(),
+      time,
     );
     const cordoned = split ? [{ set: split.actual.set, pods: split.cordoned }] : [];
     const sharedPods = [split?.actual, ...seen.old].flatMap((set) => set?.pods ?? []).map(({ pod }) => pod);
@@ -221,17 +225,18 @@ export function createRuntimePool(
       ...statusOf(
         runtime,
         { ...seen, replicas, startup: confinement.problem ?? startup.problem, warning },
-        clock.now(),
+        time,
         trouble,
         [...isolated.sets, ...cordoned],
       ),
       usedSlots: runs.reduce((sum, { requests }) => sum + (requests.runs ?? 0), 0),
       ...usage.waitingOf(runtime, backlog),
     };
-    const again = await writeStatus(key, runtime, withConfinement(status, confinement, clock.now()));
-    const deadlines = [...plans, apart, reader, eviction, backlog, startup].map(({ nextDeadlineMs }) => nextDeadlineMs);
-    // No event reports that a rejected write would now succeed, or that failing Pods have stalled.
-    return next(...deadlines, again, isTrue(status.conditions, "Degraded") ? problemRetryMs : undefined);
+    const again = await writeStatus(key, runtime, withConfinement(status, confinement, time.now));
+    // No event reports that a rejected write would now succeed.
+    if (isTrue(status.conditions, "Degraded")) time.wakeAt(clock.now() + problemRetryMs);
+    const outcome = again === undefined ? done : after(again, "an update of the Run counts");
+    return byDeadline(outcome, time.nextDeadline(), clock.now());
   }
 
   /** @param pod the containers of the workspace for which the Pod is created */
@@ -265,11 +270,6 @@ export function createRuntimePool(
     return informers.replicaSets.byIndex("owner", metadata.uid).filter((set) => !set.metadata.deletionTimestamp);
   }
 
-  function next(...deadlinesMs: readonly (number | undefined)[]): Outcome {
-    const waits = deadlinesMs.filter((ms) => ms !== undefined);
-    return waits.length === 0 ? done : after(Math.min(...waits), "a timeout, an update of the Run counts, or a retry");
-  }
-
   function gather(runtime: Runtime, hash: string) {
     const sets = setsOf(runtime).filter((set) => !isReader(set) && !isIsolated(set));
     const isCurrent = (set: ReplicaSet) => set.metadata.labels?.[labels.templateHash] === hash;
@@ -286,41 +286,45 @@ export function createRuntimePool(
   }
 
   /** Plans the shared Pods, and returns the number of Pods that should accept work. */
-  function planShared(runtime: Runtime, seen: Seen & Pick<SeenScaled, "current">, { waiting }: Backlog) {
-    const now = clock.now();
+  function planShared(
+    runtime: Runtime,
+    seen: Seen & Pick<SeenScaled, "current">,
+    { waiting }: Backlog,
+    time: PassTimer,
+  ) {
     const key = keyOf(runtime);
     const policy = autoscalingOf(runtime.spec);
     if (policy === undefined) {
       unneededSince.delete(key);
-      return { replicas: seen.replicas, plans: [observe(seen, now)] };
+      return { replicas: seen.replicas, plans: [observe(seen, time)] };
     }
     const capacity = capacityOf(runtime.spec) ?? {};
     const podsForWorkspaces = usage.podsForWorkspaces(runtime);
     const idleSince = unneededSince.get(key) ?? new Map();
     const isShort = seen.old.length > 0 && rolloutOf(seen).shortage > 0;
     const rolloutReplicas = isShort ? runtime.status?.rolloutReplicas : undefined;
-    const plan = autoscale({ ...seen, rolloutReplicas, policy, capacity, waiting, podsForWorkspaces, idleSince }, now);
+    const plan = autoscale({ ...seen, rolloutReplicas, policy, capacity, waiting, podsForWorkspaces, idleSince }, time);
     unneededSince.set(key, new Map(plan.idleSince));
-    return { replicas: plan.replicas, plans: [plan, observeOld({ ...seen, replicas: plan.replicas }, now)] };
+    return { replicas: plan.replicas, plans: [plan, observeOld({ ...seen, replicas: plan.replicas }, time)] };
   }
 
-  function planIsolated(key: string, seen: SeenIsolated): Plan {
-    const plan = observeIsolated(seen, clock.now());
+  function planIsolated(key: string, seen: SeenIsolated, time: PassTimer): Plan {
+    const plan = observeIsolated(seen, time);
     if (informers.runs.byIndex("awaitsPod", key).length > 0) return plan;
-    const delayed = delayRefill(plan, refills.get(key), clock.now());
+    const delayed = delayRefill(plan, refills.get(key), time);
     refills.set(key, delayed.refillAt);
     return delayed;
   }
 
-  function planEviction(runtime: Runtime): Plan {
+  function planEviction(runtime: Runtime, time: PassTimer): Plan {
     const key = keyOf(runtime);
     const pods = setsOf(runtime).flatMap((set) => (isReader(set) ? [] : withPods(set).pods));
     const userAnnotations = (runtime.spec.template.metadata as PodTemplateSpec["metadata"])?.annotations ?? {};
     const drainTimeoutMs = drainTimeoutOf(runtime.spec);
     const idleSince = worklessSince.get(key) ?? new Map();
-    const plan = observeEviction({ pods, userAnnotations, drainTimeoutMs, idleSince }, clock.now());
+    const plan = observeEviction({ pods, userAnnotations, drainTimeoutMs, idleSince }, time);
     worklessSince.set(key, new Map(plan.idleSince));
-    return { ...plan, changes: [...observeCordons(pods, clock.now()).changes, ...plan.changes] };
+    return { ...plan, changes: [...observeCordons(pods, time.now).changes, ...plan.changes] };
   }
 
   /** Writes the status if it changed. Returns when to retry a count update that was deferred. */

@@ -3,6 +3,7 @@ import { annotations, labels } from "#api/labels.ts";
 import { leavingCost, settleMs } from "#api/retirement.ts";
 import { timestamp } from "#api/time.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
+import { timed } from "#kube/testing/timed.ts";
 import { observeCordons, type PlacedPod, type Placement, placementOf, splitCordoned, withCordoned } from "./cordon.ts";
 import { observeEviction } from "./eviction.ts";
 import { observe } from "./observe.ts";
@@ -89,8 +90,8 @@ test("a cordon marks a Pod as draining, and an uncordon removes only that mark",
 describe("the size of a pool with cordoned Pods", () => {
   function plan(wanted: number, asked: number, pods: PlacedPod[]) {
     const split = splitCordoned({ set: replicaSet(asked), pods });
-    const open = observe({ replicas: wanted, drainTimeoutMs, current: split.open, old: [] }, now);
-    return withCordoned(open, split, now);
+    const seen = { replicas: wanted, drainTimeoutMs, current: split.open, old: [] };
+    return timed(now, (time) => withCordoned(observe(seen, time), split, time));
   }
   const busy = pod("busy", { markedFor: 2 * drainTimeoutMs, activeRuns: 1 });
   const empty = pod("empty", { markedFor: settleMs });
@@ -136,7 +137,7 @@ describe("the label that allows an eviction", () => {
     const {
       changes: [change],
       nextDeadlineMs,
-    } = observeEviction(seen, now);
+    } = timed(now, (time) => observeEviction(seen, time));
     const isEvictable =
       change?.kind === "annotate" ? change.labels?.[labels.evictable] === "true" : !!options.evictable;
     return [isEvictable, nextDeadlineMs];

@@ -1,11 +1,13 @@
 /** Moves a pool's work away from nodes that are about to be drained. */
+
 import { annotations } from "#api/labels.ts";
 import { settleMs } from "#api/retirement.ts";
 import { timestamp } from "#api/time.ts";
 import { isReady } from "#controllers/pods.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import type { ScaledPod } from "./autoscale.ts";
-import { drainingSince, isGone, isLeaving, livingOf, type Plan, type PoolChange } from "./observe.ts";
+import { drainingSince, haveDrainedFor, isGone, isLeaving, livingOf, type Plan, type PoolChange } from "./observe.ts";
 
 const unschedulable = "node.kubernetes.io/unschedulable";
 
@@ -47,7 +49,7 @@ export interface PlacedSet {
 const isMarked = ({ pod }: PlacedPod) => pod.metadata.annotations?.[annotations.cordoned] !== undefined;
 
 /** Stops new work on the Pods of cordoned nodes, and reverts that when a node is uncordoned. */
-export function observeCordons(pods: readonly PlacedPod[], now: number): Pick<Plan, "changes"> {
+export function observeCordons(pods: readonly PlacedPod[], now: number): Plan {
   const changes = pods.flatMap((one): PoolChange[] => {
     const { pod, placement } = one;
     if (isGone(one)) return [];
@@ -92,7 +94,7 @@ const isEmpty = (one: PlacedPod) => one.activeRuns === 0 && !one.hasLiveWorkspac
  * - C2: Do not scale down while a cordoned Pod has work and is not ready, because the ReplicaSet would delete that Pod first.
  * - C3: Remove the empty cordoned Pods when all other Pods are ready, because a node may stay cordoned without being drained.
  */
-export function withCordoned(plan: Plan, { actual, open, cordoned }: Split, now: number): Plan {
+export function withCordoned(plan: Plan, { actual, open, cordoned }: Split, time: PassTime): Plan {
   if (cordoned.length === 0) return plan;
   const { set } = actual;
   const mayShrink = cordoned.every((one) => isReady(one.pod) || isEmpty(one));
@@ -108,9 +110,7 @@ export function withCordoned(plan: Plan, { actual, open, cordoned }: Split, now:
     actual.pods.filter((one) => !isGone(one)).length === replicas &&
     others.every((one) => isReady(one.pod) && !isLeaving(one));
   const empty = cordoned.filter(isEmpty);
-  if (!isSteady || !mayShrink || empty.length === 0) return { ...plan, changes };
-  const left = Math.max(...empty.map((one) => (drainingSince(one) ?? now) + settleMs - now));
-  if (left > 0) return { changes, nextDeadlineMs: Math.min(left, plan.nextDeadlineMs ?? left) };
+  if (!isSteady || !mayShrink || empty.length === 0 || !haveDrainedFor(settleMs, empty, time)) return { changes };
   const pods = empty.map(({ pod }) => pod);
-  return { ...plan, changes: [{ kind: "shrink", set, replicas: replicas - pods.length, pods, onlyIfIdle: true }] };
+  return { changes: [{ kind: "shrink", set, replicas: replicas - pods.length, pods, onlyIfIdle: true }] };
 }

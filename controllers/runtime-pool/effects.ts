@@ -36,7 +36,7 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
     runtime: Runtime,
     template: PodTemplateSpec,
     hash: string,
-    { changes }: Pick<Plan, "changes">,
+    { changes }: Plan,
     signal: AbortSignal,
   ): Promise<Problem | undefined> {
     for (const one of changes) {

@@ -1,6 +1,8 @@
 /** Determines which Pods `kubectl drain`, cluster-autoscaler and Karpenter may evict in order to remove a node. */
+
 import { annotations, labels } from "#api/labels.ts";
 import { settleMs } from "#api/retirement.ts";
+import type { PassTimer } from "#kube/pass-time.ts";
 import type { IdleSince } from "./autoscale.ts";
 import type { PlacedPod } from "./cordon.ts";
 import { drainingSince, isGone, isIdle, type Plan, type PoolChange } from "./observe.ts";
@@ -35,9 +37,11 @@ export interface SeenEviction {
  * - E3: Allow it immediately if the Pod is pinned to a cordoned node, because that Pod continues to accept work.
  * - E4: If the template declares the Pods safe to evict, the PodDisruptionBudget never protects them.
  */
-export function observeEviction(seen: SeenEviction, now: number): Plan & { readonly idleSince: IdleSince } {
+export function observeEviction(
+  seen: SeenEviction,
+  { now, hasPassed, wakeAt }: PassTimer,
+): Plan & { readonly idleSince: IdleSince } {
   const idleSince = new Map<string, number>();
-  const deadlines: number[] = [];
   const blocks: PoolChange[] = [];
   const releases: PoolChange[] = [];
   for (const one of seen.pods) {
@@ -49,18 +53,16 @@ export function observeEviction(seen: SeenEviction, now: number): Plan & { reado
     if (!hasWork && release === undefined) continue;
     if (!hasWork) idleSince.set(uid, seen.idleSince.get(uid) ?? now);
     const due = releaseTime(one, idleSince.get(uid), seen.drainTimeoutMs, now);
-    if (due !== undefined && now >= due) {
+    if (hasPassed(due)) {
       if (release !== undefined) releases.push(release);
       continue;
     }
     if (block !== undefined) blocks.push(block);
-    if (due !== undefined) deadlines.push(due - now);
   }
-  if (blocks.length + releases.length > maxChanges) deadlines.push(moreChangesMs);
+  if (blocks.length + releases.length > maxChanges) wakeAt(now + moreChangesMs);
   return {
     changes: [...blocks, ...releases].slice(0, maxChanges),
     idleSince,
-    nextDeadlineMs: deadlines.length === 0 ? undefined : Math.min(...deadlines),
   };
 }
 

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { annotations } from "#api/labels.ts";
 import { makePod, makeReplicaSet, makeRuntime, type PodOptions } from "#controllers/scheduler/testing/builders.ts";
+import { timed } from "#kube/testing/timed.ts";
 import { type Claim, observeIsolated } from "./isolated.ts";
 import { isolatedTemplate } from "./isolated-template.ts";
 import { podTemplate } from "./pod-template.ts";
@@ -33,9 +34,11 @@ test.each<[string, string[], number, number, string[], number?]>([
   ["and is replaced after it", ["unready"], 1, 120_000, ["drain unready", "create"]],
   ["an image may take as long as it takes", ["starting"], 1, 1e9, []],
 ])("%s", (_, names, wanted, afterMs, ...[changes, deadlineMs]) => {
-  const plan = observeIsolated(
-    { wanted, max: 3, wasUsed: ({ metadata }) => metadata.name.includes("used"), sets: names.map(one) },
-    Date.parse(start) + afterMs,
+  const plan = timed(Date.parse(start) + afterMs, (time) =>
+    observeIsolated(
+      { wanted, max: 3, wasUsed: ({ metadata }) => metadata.name.includes("used"), sets: names.map(one) },
+      time,
+    ),
   );
   const reported = plan.changes.map((change) =>
     change.kind === "create" ? "create" : `${change.kind} ${("pod" in change ? change.pod : change.set).metadata.name}`,
@@ -87,9 +90,8 @@ test.each<[string, string[], Claim[], number, string[], number?]>([
   ],
 ])("a workspace %s", (_, names, claims, wanted, ...[expected, afterMs = 0]) => {
   const wasUsed: (pod: { metadata: { name: string } }) => boolean = ({ metadata }) => metadata.name.includes("used");
-  const { changes } = observeIsolated(
-    { wanted, max: 3, wasUsed, claims, sets: names.map(one) },
-    Date.parse(start) + afterMs,
+  const { changes } = timed(Date.parse(start) + afterMs, (time) =>
+    observeIsolated({ wanted, max: 3, wasUsed, claims, sets: names.map(one) }, time),
   );
   const reported = changes.map((change) => {
     const workspace = change.kind === "create" ? change.reservedFor : change.kind === "reserve" && change.workspace;
@@ -120,7 +122,10 @@ test("the timeout of a Pod that was ready counts from when it became unready", (
   const conditions = [{ type: "Ready", status: "False" as const, lastTransitionTime }];
   const pods = set.pods.map(({ pod, ...use }) => ({ ...use, pod: { ...pod, status: { ...pod.status, conditions } } }));
   const seen = { wanted: 1, max: 3, wasUsed: () => false, sets: [{ ...set, pods }] };
-  expect(observeIsolated(seen, Date.parse(lastTransitionTime))).toEqual({ changes: [], nextDeadlineMs: 120_000 });
+  expect(timed(Date.parse(lastTransitionTime), (time) => observeIsolated(seen, time))).toEqual({
+    changes: [],
+    nextDeadlineMs: 120_000,
+  });
 });
 
 test("an isolated Pod keeps the other volumes of its template", () => {
@@ -148,7 +153,7 @@ test("a ReplicaSet that exceeds a quota tries again periodically, unless it has 
   const plan = (name: string, claims: Claim[], afterMs: number) => {
     const sets = [{ set: { ...one(name).set, status }, isCurrent: true, pods: [] }];
     const seen = { wanted: 1, max: 1, wasUsed: () => false, claims, sets };
-    const { changes, nextDeadlineMs } = observeIsolated(seen, Date.parse(start) + afterMs);
+    const { changes, nextDeadlineMs } = timed(Date.parse(start) + afterMs, (time) => observeIsolated(seen, time));
     return [changes.map(({ kind }) => kind), nextDeadlineMs];
   };
   expect(plan("for w", [claim("w")], 4000)).toEqual([[], 6000]);

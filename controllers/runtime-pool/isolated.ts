@@ -6,10 +6,12 @@
  * The scheduler gives unused Pods to Runs, and this planner reserves them for workspaces. If both choose the same Pod, its agent accepts
  * only the first of them.
  */
+
 import { annotations } from "#api/labels.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded, isDeleting, isReady, reservationOf } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
+import type { PassTimer } from "#kube/pass-time.ts";
 import { observeQuota, type Plan, type PoolChange, type PoolPod } from "./observe.ts";
 
 /** How long a finished Pod is kept for log readers and for an assignment in flight, in milliseconds. */
@@ -56,13 +58,9 @@ export interface SeenIsolated {
  * - S6: End the reservation of a Pod that a Run took first.
  * - S7: Make a ReplicaSet that exceeds a quota try again periodically.
  */
-export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: SeenIsolated, now: number): Plan {
+export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: SeenIsolated, time: PassTimer): Plan {
   const changes: PoolChange[] = [];
-  const deadlines: number[] = [];
-  const isOver = (since: number | undefined, ms: number) => {
-    if (since !== undefined && now < since + ms) deadlines.push(since + ms - now);
-    return since !== undefined && now >= since + ms;
-  };
+  const isOver = (since: number | undefined, ms: number) => since !== undefined && time.hasPassed(since + ms);
   const isBroken = (pod: Pod | undefined) => pod !== undefined && isOver(unreadySince(pod), unreadyMs);
   const retire = ({ set, pod }: Candidate) => changes.push(pod ? { kind: "drain", pod } : { kind: "remove", set });
   const waiting = new Map(claims.map((claim) => [claim.uid, claim]));
@@ -103,12 +101,8 @@ export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: See
   for (const surplus of unused.slice(needed)) retire(surplus);
   for (let count = unused.length; count < needed; count++) changes.push({ kind: "create", replicas: 1 });
   const changed = new Set(changes.flatMap((change) => ("set" in change ? [change.set] : [])));
-  for (const { set } of sets) {
-    const retry = observeQuota(changed.has(set) ? undefined : set, now);
-    changes.push(...retry.changes);
-    if (retry.nextDeadlineMs !== undefined) deadlines.push(retry.nextDeadlineMs);
-  }
-  return { changes, nextDeadlineMs: deadlines.length === 0 ? undefined : Math.min(...deadlines) };
+  for (const { set } of sets) if (!changed.has(set)) changes.push(...observeQuota(set, time).changes);
+  return { changes };
 }
 
 interface Candidate {

@@ -3,6 +3,7 @@ import { annotations } from "#api/labels.ts";
 import { leavingCost } from "#api/retirement.ts";
 import { timestamp } from "#api/time.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
+import { timed } from "#kube/testing/timed.ts";
 import { observe, type PoolPod, type Seen } from "./observe.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");
@@ -57,7 +58,7 @@ const seen = (change: Partial<Seen>): Seen => ({
 
 /** Summarizes each change in one word, to keep the test table readable. */
 function words(given: Seen): string[] {
-  return observe(given, now).changes.map((change) => {
+  return timed(now, (time) => observe(given, time)).changes.map((change) => {
     switch (change.kind) {
       case "create":
         return `create ${change.replicas}`;
@@ -242,5 +243,5 @@ test("the next pass is due when the earliest drain ends", () => {
       set("old", 2, [pod("a", { drainingFor: 1000, activeRuns: 1 }), pod("b", { drainingFor: 5000, activeRuns: 1 })]),
     ],
   });
-  expect(observe(given, now).nextDeadlineMs).toBe(295_000);
+  expect(timed(now, (time) => observe(given, time)).nextDeadlineMs).toBe(295_000);
 });

@@ -3,6 +3,7 @@ import { leavingCost, settleMs } from "#api/retirement.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded, isDeleting, isReady as isPodReady } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
+import type { PassTime, PassTimer } from "#kube/pass-time.ts";
 import { quotaRetryMs, quotaRetryTime, shortageOf } from "./shortage.ts";
 
 /** A Pod of the pool and what it holds. */
@@ -56,8 +57,6 @@ export type PoolChange =
 
 export interface Plan {
   readonly changes: readonly PoolChange[];
-  /** The milliseconds until a drain times out, or undefined if no drain is waiting for its timeout. */
-  readonly nextDeadlineMs: number | undefined;
 }
 
 export const isGone = ({ pod }: PoolPod) => isDeleting(pod) || hasEnded(pod);
@@ -80,24 +79,19 @@ export const isIdle = (one: PoolPod) => one.activeRuns === 0 && !one.holdsWorksp
  * - S8: Remove an old ReplicaSet that has no Pods.
  * - S9: If new Pods are waiting for capacity, remove empty old Pods down to the minimum, but never the last working Pod.
  */
-export function observe(seen: Seen, now: number): Plan {
-  if (seen.current === undefined) {
-    return { changes: [{ kind: "create", replicas: seen.replicas }], nextDeadlineMs: undefined };
-  }
-  const deadlines: number[] = [];
-  const changes = [...shapeCurrent(seen.current, seen, now, deadlines), ...shapeOld(seen, now, deadlines)];
-  return planOf(changes, deadlines);
+export function observe(seen: Seen, time: PassTime): Plan {
+  if (seen.current === undefined) return { changes: [{ kind: "create", replicas: seen.replicas }] };
+  return { changes: [...shapeCurrent(seen.current, seen, time), ...shapeOld(seen, time)] };
 }
 
 /** Like {@link observe}, but plans only the ReplicaSets of earlier templates. */
-export function observeOld(seen: Seen, now: number): Plan {
-  const deadlines: number[] = [];
-  return planOf(shapeOld(seen, now, deadlines), deadlines);
+export function observeOld(seen: Seen, time: PassTime): Plan {
+  return { changes: shapeOld(seen, time) };
 }
 
-function planOf(changes: readonly PoolChange[], deadlines: readonly number[]): Plan {
-  return { changes, nextDeadlineMs: deadlines.length === 0 ? undefined : Math.max(0, Math.min(...deadlines)) };
-}
+/** Whether all of these Pods were marked as draining at least this long ago. */
+export const haveDrainedFor = (ms: number, pods: readonly PoolPod[], { now, hasPassed }: PassTime): boolean =>
+  pods.every((one) => hasPassed((drainingSince(one) ?? now) + ms));
 
 /** How a rollout treats the old Pods that stand in for new Pods that are not ready yet. */
 export interface Rollout {
@@ -133,7 +127,7 @@ export function rolloutOf({ current, old, replicas, minAvailable = Number.POSITI
   return { updated, shortage, displaced, kept: standIns.filter((one) => !displaced.includes(one)) };
 }
 
-function shapeOld(seen: Seen, now: number, deadlines: number[]): PoolChange[] {
+function shapeOld(seen: Seen, time: PassTime): PoolChange[] {
   if (seen.current === undefined || seen.old.length === 0) return [];
   const { kept, displaced } = rolloutOf(seen);
   const marks = [
@@ -141,14 +135,13 @@ function shapeOld(seen: Seen, now: number, deadlines: number[]): PoolChange[] {
     ...displaced.filter(takesWork).map(({ pod }): PoolChange => ({ kind: "retire", pod })),
   ];
   // A Run or a workspace that was in flight can still arrive. The ReplicaSet cannot tell marked Pods apart, so they all wait.
-  const unsettledMs = Math.max(0, ...displaced.map((one) => (drainingSince(one) ?? now) + settleMs - now));
-  if (unsettledMs > 0) deadlines.push(unsettledMs);
+  const hasSettled = haveDrainedFor(settleMs, displaced, time);
   const changes = seen.old.flatMap(({ set, pods }): PoolChange[] => {
     const living = livingOf(set, pods);
     if (living.length === 0 && (set.spec.replicas ?? 0) === 0) return [{ kind: "remove", set }];
     const early = living.filter((one) => displaced.includes(one));
     const leaving = living.filter((one) => !kept.includes(one) && !early.includes(one));
-    if (early.length > 0 && unsettledMs > 0) return markDraining(leaving);
+    if (early.length > 0 && !hasSettled) return markDraining(leaving);
     const removal: PoolChange[] =
       early.length > 0 && !wouldMiss(early, living)
         ? [
@@ -160,24 +153,23 @@ function shapeOld(seen: Seen, now: number, deadlines: number[]): PoolChange[] {
               onlyIfIdle: true,
             },
           ]
-        : letGo({ set, living, leaving, replicas: living.length }, seen, now, deadlines);
+        : letGo({ set, living, leaving, replicas: living.length }, seen, time);
     return [...markDraining(leaving), ...removal];
   });
   return [...marks, ...changes];
 }
 
 /** Makes a ReplicaSet that exceeds a quota try again periodically. */
-export function observeQuota(set: ReplicaSet | undefined, now: number): Plan {
-  const due = set && quotaRetryTime(set);
-  if (set === undefined || due === undefined) return planOf([], []);
-  return due > now ? planOf([], [due - now]) : planOf([{ kind: "retry", set }], [quotaRetryMs]);
+export function observeQuota(set: ReplicaSet | undefined, time: PassTimer): Plan {
+  if (set === undefined || !time.hasPassed(quotaRetryTime(set))) return { changes: [] };
+  time.wakeAt(time.now + quotaRetryMs);
+  return { changes: [{ kind: "retry", set }] };
 }
 
 function shapeCurrent(
   { set, pods }: { set: ReplicaSet; pods: readonly PoolPod[] },
   seen: Seen,
-  now: number,
-  deadlines: number[],
+  time: PassTime,
 ): PoolChange[] {
   const living = livingOf(set, pods);
   const draining = living.filter((one) => drainingSince(one) !== undefined);
@@ -196,7 +188,7 @@ function shapeCurrent(
   if (withoutPod > 0) return [{ kind: "shrink", set, replicas: asked - withoutPod, pods: [] }];
   const staying = living.filter((one) => drainingSince(one) === undefined);
   const leaving = surplus === 0 ? draining : [...draining, ...staying.sort(emptiestFirst).slice(0, surplus)];
-  return [...markDraining(leaving), ...letGo({ set, living, leaving, replicas: asked }, seen, now, deadlines)];
+  return [...markDraining(leaving), ...letGo({ set, living, leaving, replicas: asked }, seen, time)];
 }
 
 /**
@@ -235,24 +227,16 @@ interface Leave {
 }
 
 /** Removes draining Pods that are idle or have timed out from their ReplicaSet. */
-function letGo({ set, living, leaving, replicas }: Leave, seen: Seen, now: number, deadlines: number[]): PoolChange[] {
+function letGo({ set, living, leaving, replicas }: Leave, seen: Seen, time: PassTime): PoolChange[] {
   const over: PoolPod[] = [];
   for (const one of leaving) {
     const since = drainingSince(one);
     // The Pod must be marked first, because an assignment in flight could still reach an unmarked Pod.
     if (since === undefined) continue;
-    const left = since + seen.drainTimeoutMs - now;
-    if (isIdle(one) || left <= 0) over.push(one);
-    else deadlines.push(left);
+    if (isIdle(one) || time.hasPassed(since + seen.drainTimeoutMs)) over.push(one);
   }
-  if (wouldMiss(over, living)) {
-    // The busy Pod has until the drain timeout to become ready. A change to the Pod triggers another pass.
-    const left = Math.max(...over.map((one) => (drainingSince(one) ?? now) + seen.drainTimeoutMs - now));
-    if (left > 0) {
-      deadlines.push(left);
-      return [];
-    }
-  }
+  // The busy Pod has until the drain timeout to become ready. A change to the Pod triggers another pass.
+  if (wouldMiss(over, living) && !haveDrainedFor(seen.drainTimeoutMs, over, time)) return [];
   const wanted = replicas - over.length;
   if (over.length === 0 && (set.spec.replicas ?? 1) === wanted) return [];
   return [{ kind: "shrink", set, replicas: wanted, pods: over.map(({ pod }) => pod) }];

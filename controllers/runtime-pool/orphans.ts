@@ -16,7 +16,7 @@ export const isOrphanOf = (runtime: Runtime, { metadata }: KubeObject): boolean 
  * Removes the orphaned ReplicaSets of earlier Runtimes with the same name, after their work has finished. They are never adopted,
  * because anyone who can create a ReplicaSet can set its labels, and its Pods would then get Runs.
  */
-export function observeOrphans(runtime: Runtime, orphans: Seen["old"]): Pick<Plan, "changes"> {
+export function observeOrphans(runtime: Runtime, orphans: Seen["old"]): Plan {
   const removable = orphans.filter(
     ({ set, pods }) =>
       set.metadata.deletionTimestamp === undefined &&

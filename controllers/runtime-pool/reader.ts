@@ -9,6 +9,7 @@ import { annotations } from "#api/labels.ts";
 import { podContainers, podVolumes } from "#api/pod-layout.ts";
 import { parseTime } from "#api/time.ts";
 import type { PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import { storeAccess, storeOfPod } from "#stores/descriptors.ts";
 import type { Plan } from "./observe.ts";
 
@@ -16,11 +17,11 @@ import type { Plan } from "./observe.ts";
 export const readerHash = "reader";
 
 /** The reader exists for as long as an annotation on the Runtime requests it. An outdated reader is replaced. */
-export function observeReader({ metadata, spec }: Runtime, set: ReplicaSet | undefined, now: number): Plan {
-  const left = (parseTime(metadata.annotations?.[annotations.readUntil]) ?? now) - now;
-  if (spec.artifactStore !== undefined && left > 0 && (set === undefined || isCurrent(set.spec.template, spec)))
-    return { changes: set === undefined ? [{ kind: "create", replicas: 1 }] : [], nextDeadlineMs: left };
-  return { changes: set === undefined ? [] : [{ kind: "remove", set }], nextDeadlineMs: undefined };
+export function observeReader({ metadata, spec }: Runtime, set: ReplicaSet | undefined, time: PassTime): Plan {
+  const isRequested = !time.hasPassed(parseTime(metadata.annotations?.[annotations.readUntil]) ?? 0);
+  if (spec.artifactStore !== undefined && isRequested && (set === undefined || isCurrent(set.spec.template, spec)))
+    return { changes: set === undefined ? [{ kind: "create", replicas: 1 }] : [] };
+  return { changes: set === undefined ? [] : [{ kind: "remove", set }] };
 }
 
 const isCurrent = (reader: PodTemplateSpec, { artifactStore }: Runtime["spec"]): boolean =>

@@ -1,9 +1,11 @@
 /** Decides the conditions `Ready` and `Stalled` of a Runtime, which Helm and Flux wait for. */
+
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { autoscalingOf, isolatedPodsOf } from "#api/runtimes.ts";
 import { parseTime } from "#api/time.ts";
 import { isDraining, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import { isGone, type Rollout, type Seen } from "./observe.ts";
 
 /** How long an error may last before it counts as permanent. A registry or an admission webhook can fail briefly. */
@@ -34,12 +36,16 @@ export function isPoolReady(
 }
 
 /** Whether a ReplicaSet has failed to start a Pod for so long that waiting is unlikely to help. */
-export function hasStalled({ set, pods }: Seen["old"][number], isWaitingForWork: boolean, now: number): boolean {
+export function hasStalled(
+  { set, pods }: Seen["old"][number],
+  isWaitingForWork: boolean,
+  { hasPassed }: PassTime,
+): boolean {
   const waitMs = isWaitingForWork ? Number.POSITIVE_INFINITY : progressDeadlineMs;
   const unready = pods.filter(
     (one) => !isGone(one) && !isReady(one.pod) && !isDraining(one.pod) && one.activeRuns === 0,
   );
-  return creationDeadline(set, waitMs) <= now || unready.some(({ pod }) => startDeadline(pod, waitMs) <= now);
+  return hasPassed(creationDeadline(set, waitMs)) || unready.some(({ pod }) => hasPassed(startDeadline(pod, waitMs)));
 }
 
 const timeOf = (time: string | null | undefined) => parseTime(time ?? undefined) ?? Number.POSITIVE_INFINITY;

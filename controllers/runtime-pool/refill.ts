@@ -1,4 +1,5 @@
 /** Delays the replacement of a warm Pod that a job has just taken, because starting a Pod would slow down the start of that job. */
+import type { PassTime } from "#kube/pass-time.ts";
 import type { Plan } from "./observe.ts";
 
 export const refillDelayMs = 250;
@@ -11,14 +12,13 @@ export const refillDelayMs = 250;
 export function delayRefill(
   plan: Plan,
   pending: number | undefined,
-  now: number,
+  { now, hasPassed }: PassTime,
 ): Plan & { readonly refillAt?: number } {
   const isTaken = plan.changes.some((change) => change.kind === "reserve" && change.workspace !== undefined);
   const refillAt = pending ?? (isTaken ? now + refillDelayMs : now);
-  if (now >= refillAt) return plan;
+  if (hasPassed(refillAt)) return plan;
   return {
     changes: plan.changes.filter((change) => change.kind !== "create" || change.reservedFor !== undefined),
-    nextDeadlineMs: Math.min(refillAt - now, plan.nextDeadlineMs ?? Number.POSITIVE_INFINITY),
     refillAt,
   };
 }

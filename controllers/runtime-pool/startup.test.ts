@@ -3,6 +3,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { timestamp } from "#api/time.ts";
 import type { Pod } from "#kube/builtin.ts";
+import { timed } from "#kube/testing/timed.ts";
 import { observeStartup } from "./startup.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");
@@ -30,7 +31,7 @@ const running = (isAgentReady: boolean, ready = condition("Ready", "False")) => 
   ],
 });
 const at = (seconds: number, pods: readonly Pod[], { of = runtime, isUsed = false } = {}) =>
-  observeStartup(of, pods, () => isUsed, start + seconds * 1000);
+  timed(start + seconds * 1000, (time) => observeStartup(of, pods, () => isUsed, time));
 
 test("an agent that does not become ready is reported after a minute, in isolated and shared Pods", () => {
   for (const metadata of [isolated, {}]) {

@@ -1,10 +1,12 @@
 /** Finds Pods that never become ready although Kubernetes reports no error in their status. */
+
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded, isDeleting, isIsolated, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import type { Problem } from "./problem.ts";
 
 /** How long the kubelet has to create a Pod's sandbox, and how long the agent has to reach the executor. */
@@ -14,7 +16,6 @@ const probesMs = 110_000;
 
 export interface Startup {
   readonly problem: Problem | undefined;
-  readonly nextDeadlineMs: number | undefined;
 }
 
 /**
@@ -25,22 +26,21 @@ export function observeStartup(
   runtime: Runtime,
   pods: readonly Pod[],
   wasUsed: (pod: Pod) => boolean,
-  now: number,
+  time: PassTime,
 ): Startup {
   const living = pods.filter((pod) => !isDeleting(pod) && !hasEnded(pod));
   const starting = living.filter(
     (pod) => !isReady(pod) && !wasUsed(pod) && pod.metadata.annotations?.[annotations.draining] === undefined,
   );
   const [first] = starting.flatMap((pod) => delayOf(pod) ?? []).sort((a, b) => a.due - b.due);
-  if (first !== undefined && first.due <= now)
-    return { problem: { reason: "PodsFailing", message: first.message }, nextDeadlineMs: undefined };
+  if (first !== undefined && time.hasPassed(first.due))
+    return { problem: { reason: "PodsFailing", message: first.message } };
   // The pool replaces an isolated Pod that does not become ready. The problem lasts until a replacement works.
   const isRetrying = living.some(isIsolated) && !living.some((pod) => isReady(pod) || wasUsed(pod));
   const before = conditionOf(runtime.status?.conditions, "Degraded");
   const lasts = isRetrying && before?.reason === "PodsFailing";
   return {
     problem: lasts ? { reason: "PodsFailing", message: before.message ?? "" } : undefined,
-    nextDeadlineMs: first && first.due - now,
   };
 }
 

@@ -5,6 +5,7 @@ import { labels } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
 import { hasEnded, isDeleting, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import { type PoolPod, rolloutOf, type Seen } from "./observe.ts";
 import type { Problem } from "./problem.ts";
 import { hasStalled, isPoolReady } from "./readiness.ts";
@@ -23,7 +24,7 @@ const isLiving = (pod: Pod) => !isDeleting(pod) && !hasEnded(pod);
 export function statusOf(
   runtime: Runtime,
   seen: Seen & { readonly startup?: Problem | undefined; readonly warning?: Problem | undefined },
-  now: number,
+  time: PassTime,
   problem?: Problem,
   isolated: readonly (Seen["old"][number] & { readonly isCurrent?: boolean })[] = [],
 ): RuntimeStatus {
@@ -58,7 +59,7 @@ export function statusOf(
 
   let conditions = (old.conditions ?? []) as readonly Condition[];
   const set = (type: string, holds: boolean, reason: Parameters<typeof setCondition>[1]["reason"], message: string) => {
-    conditions = setCondition(conditions, { type, status: holds ? "True" : "False", reason, message }, now);
+    conditions = setCondition(conditions, { type, status: holds ? "True" : "False", reason, message }, time.now);
   };
   if (wanted === 0 && isolated.length > 0 && degradation !== undefined && !hasWorkingPod)
     set("Available", false, "MinimumReplicasUnavailable", "no isolated Pod is ready");
@@ -79,13 +80,17 @@ export function statusOf(
   const works =
     problem === undefined && isPoolReady(runtime, seen, rollout, currentIsolated, degradation !== undefined);
   const isStalled = [seen.current, ...currentIsolated].some(
-    (one) => one && hasStalled(one, hasOldPods && rollout.shortage > 0 && !report.isBlocked, now),
+    (one) => one && hasStalled(one, hasOldPods && rollout.shortage > 0 && !report.isBlocked, time),
   );
   if (works) set("Ready", true, "MinimumReplicasAvailable", "the Runtime can execute Runs with its current template");
   else if (degradation !== undefined) set("Ready", false, degradation.reason, degradation.message);
   else if (rolling) set("Ready", false, "RolloutInProgress", report.message);
   else set("Ready", false, "MinimumReplicasUnavailable", "waiting for Pods to become ready");
-  conditions = withStalled(conditions, !works && (problem !== undefined || isStalled) ? degradation : undefined, now);
+  conditions = withStalled(
+    conditions,
+    !works && (problem !== undefined || isStalled) ? degradation : undefined,
+    time.now,
+  );
 
   return {
     ...old,

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { timestamp } from "#api/time.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
+import { timed } from "#kube/testing/timed.ts";
 import { observeStuckPods } from "./stuck-pods.ts";
 
 function planOf({ unreadyAt = 10_000, now = 100_000, replicas = 1, holder = undefined as string | undefined }) {
@@ -10,7 +11,7 @@ function planOf({ unreadyAt = 10_000, now = 100_000, replicas = 1, holder = unde
     initContainerStatuses: [{ name: "runtimed", ready: false, state: { running: { startedAt: timestamp(1000) } } }],
   };
   const pods = [{ pod: { metadata: { name: "p" }, status } as Pod, activeRuns: 0, holdsWorkspace: false, holder }];
-  return observeStuckPods({ set: { spec: { replicas } } as ReplicaSet, pods }, now);
+  return timed(now, (time) => observeStuckPods({ set: { spec: { replicas } } as ReplicaSet, pods }, time));
 }
 
 test("an empty Pod that stays unready is replaced", () => {

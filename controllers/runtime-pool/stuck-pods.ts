@@ -2,28 +2,28 @@
  * Replaces a shared Pod that has stopped accepting work and holds none. Files that no Run owns, such as those in `/tmp`, can keep
  * its disk nearly full. Nothing would remove them, and the kubelet would never evict the Pod.
  */
+
 import { podContainers } from "#api/pod-layout.ts";
 import { parseTime } from "#api/time.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import { livingOf, type Plan, type Seen } from "./observe.ts";
 
 /** Longer than the executor's watchdog takes to restart its container. */
 const stuckMs = 90_000;
 
-export function observeStuckPods(current: Seen["current"], now: number): Plan {
+export function observeStuckPods(current: Seen["current"], { now, hasPassed }: PassTime): Plan {
   const living = current === undefined ? [] : livingOf(current.set, current.pods);
   const [first] = living
     .filter((one) => unreadySince(one.pod) !== undefined && one.holder === undefined)
-    .map(({ pod }) => ({ pod, leftMs: (unreadySince(pod) ?? now) + stuckMs - now }))
-    .sort((a, b) => a.leftMs - b.leftMs);
+    .map(({ pod }) => ({ pod, due: (unreadySince(pod) ?? now) + stuckMs }))
+    .sort((a, b) => a.due - b.due);
   // A ReplicaSet would remove a missing or pending replica instead.
   const isSettled = living.filter(({ pod }) => pod.status?.phase === "Running").length === current?.set.spec.replicas;
-  if (current === undefined || first === undefined || !isSettled) return { changes: [], nextDeadlineMs: undefined };
-  if (first.leftMs > 0) return { changes: [], nextDeadlineMs: first.leftMs };
+  if (current === undefined || first === undefined || !isSettled || !hasPassed(first.due)) return { changes: [] };
   // The next pass restores the number of replicas.
   return {
     changes: [{ kind: "shrink", set: current.set, replicas: living.length - 1, pods: [first.pod], onlyIfIdle: true }],
-    nextDeadlineMs: undefined,
   };
 }
 

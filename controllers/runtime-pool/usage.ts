@@ -1,4 +1,5 @@
 /** Reads from the caches what each Pod holds, and what is waiting for a Pod. */
+
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -8,6 +9,7 @@ import type { Informers } from "#controllers/informers.ts";
 import { isOfRunningJob, isPending, podsForJobs } from "#controllers/persistent-workspace/jobs.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
 import type { Pod } from "#kube/builtin.ts";
+import type { PassTimer } from "#kube/pass-time.ts";
 import type { ScaledPod } from "./autoscale.ts";
 import { type Backlog, Backlogs } from "./backlog.ts";
 import type { Request } from "./demand.ts";
@@ -95,7 +97,7 @@ export function poolUsage(informers: Informers) {
 
   return {
     poolPod,
-    backlogOf: (runtime: Runtime, now: number) => backlogs.of(runtime, now),
+    backlogOf: (runtime: Runtime, time: PassTimer) => backlogs.of(runtime, time),
     podsForWorkspaces,
     waitingOf,
   };

@@ -6,6 +6,7 @@ import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { type Controller, createController } from "#kube/controller.ts";
+import { keysOf } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
@@ -33,7 +34,8 @@ export function createWorkflowActionController(
   const { client, clock } = deps;
   const actions = client.of(workflowActions);
   const answering = createAnswering(deps, informers);
-  const controller = createController({ name: "workflow-action", reconcile, workers: 4, ...deps });
+  const resyncKeys = () => keysOf(informers.workflowActions, (action) => !hasEnded(action));
+  const controller = createController({ name: "workflow-action", reconcile, resyncKeys, workers: 4, ...deps });
   const decided = answersWithoutTarget(informers);
   informers.workflowActions.onChange((old, next) => {
     if (old !== undefined && (next === undefined || hasEnded(next))) decided.delete(old.metadata.uid);

@@ -11,7 +11,7 @@ import { gatesWait, recordEvent, workflowEnd } from "#controllers/status-events.
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";
 import { inSlices } from "#kube/in-slices.ts";
-import type { Informer } from "#kube/informer.ts";
+import { type Informer, keysOf } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import type { ResourceClient } from "#kube/resource.ts";
@@ -73,7 +73,8 @@ export function createWorkflowRunController(
     waitingActions: actionInbox.waiting,
     again: (run) => controller.enqueue(keyOf(run)),
   });
-  const controller = createController({ name: "workflow-run", reconcile, workers: 8, ...deps });
+  const resyncKeys = () => keysOf(informers.workflowRuns, ({ status }) => !hasEnded(status?.phase));
+  const controller = createController({ name: "workflow-run", reconcile, resyncKeys, workers: 8, ...deps });
 
   informers.workflowRuns.onChange((old, next) => {
     wakeOwner(next ?? old);

@@ -105,7 +105,7 @@ const expiry: Sample<"TTL_SEEN"> = {
   ttlSeconds: 60,
   cleanupPolicy: "DeleteAfterTTL",
   activeRuns: 0,
-  lastCompletion: 0,
+  hasElapsed: true,
   now: now + 60_000,
 };
 const loss: Sample<"LOSE"> = { type: "LOSE", reason: "BoundPodDeleted", message, now };

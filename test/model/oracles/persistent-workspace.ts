@@ -22,12 +22,10 @@ const usage: Readonly<Record<string, HandlesEvent>> = {
     number(before.activeRuns) > 0 || time(field(event, "lastUsedTime")) > time(before.lastUsedTime),
 };
 
-const hasExpired: HandlesEvent = (before, event) =>
+const hasExpired: HandlesEvent = (_, event) =>
   field(event, "cleanupPolicy") === "DeleteAfterTTL" &&
   field(event, "activeRuns") === 0 &&
-  [time(before.boundTime), time(before.lastUsedTime), number(field(event, "lastCompletion"))].every(
-    (use) => use + 1000 * number(field(event, "ttlSeconds")) <= number(field(event, "now")),
-  );
+  field(event, "hasElapsed") === true;
 
 /** The usage of a lost workspace still changes, because its unused time starts when the last Run ends. */
 const usageFields = ["activeRuns", "lastUsedTime", "conditions"];

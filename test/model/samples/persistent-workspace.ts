@@ -17,21 +17,12 @@ export const persistentWorkspaceSamples: Samples<PersistentWorkspaceEvent> = {
   POD_FAILED: [{ type: "POD_FAILED", message, now: at(5) }],
   LOSE: [{ type: "LOSE", reason: "BoundPodDeleted", message, now: at(90) }],
   DELETED: [{ type: "DELETED", now: at(81) }],
-  TTL_SEEN: [
-    {},
-    { cleanupPolicy: "Retain" },
-    { activeRuns: 1 },
-    { lastCompletion: at(50) },
-    // Just before one TTL after the binding, and around one TTL after the last use.
-    { now: at(70) },
-    { now: Math.floor(at(89)) },
-    { now: Math.floor(at(90)) },
-  ].map((facts) => ({
+  TTL_SEEN: [{}, { cleanupPolicy: "Retain" }, { activeRuns: 1 }, { hasElapsed: false }].map((facts) => ({
     type: "TTL_SEEN",
     ttlSeconds: 60,
     cleanupPolicy: "DeleteAfterTTL",
     activeRuns: 0,
-    lastCompletion: 0,
+    hasElapsed: true,
     now: at(100),
     ...facts,
   })),

@@ -4,6 +4,7 @@ import type { ObjectMeta } from "#api/meta.ts";
 import { timestamp } from "#api/time.ts";
 import { type Seen, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
+import { type PassTime, passTime } from "#kube/pass-time.ts";
 import { type PersistentWorkspaceEvent as Event, persistentWorkspaceMachine } from "#machines/persistent-workspace.ts";
 import type { LoseReason, UnboundReason } from "#machines/persistent-workspace-status.ts";
 import { observed, type Situation, testObservers } from "./situations.ts";
@@ -16,7 +17,7 @@ const pod = (meta: Partial<ObjectMeta> = {}, phase: "Running" | "Pending" | "Fai
   status: { phase, conditions: [{ type: "Ready", status: phase === "Running" ? "True" : "False" }] },
 });
 
-type Case = Situation<typeof persistentWorkspaceMachine, Seen & { now: number }>;
+type Case = Situation<typeof persistentWorkspaceMachine, Seen & PassTime>;
 type Status = Parameters<Case>[0];
 type Expected = { readonly [Type in Event["type"]]?: Omit<Extract<Event, { type: Type }>, "type"> | false };
 interface Given extends Partial<Seen> {
@@ -39,7 +40,7 @@ function situation({ meta, spec, ...given }: Given, expected: Expected | ((statu
     activeRuns: 0,
     lastCompletion: now - 999,
     usageDue: now,
-    now,
+    ...passTime(now),
     ...given,
   };
   return (status) => {
@@ -72,7 +73,7 @@ const lost = (found: Pod | undefined, reason: LoseReason, text: string, others: 
 const finalizers = [workspaceFinalizer];
 const withFinalizer = { BIND: { ...bind, finalizer: true }, FINALIZER_LEFT: {} };
 const spec = { ttlSecondsAfterUnused: 0 };
-const ttl = { ttlSeconds: 0, cleanupPolicy: "DeleteAfterTTL", activeRuns: 0, lastCompletion: now - 999, now };
+const ttl = { ttlSeconds: 0, cleanupPolicy: "DeleteAfterTTL", activeRuns: 0, hasElapsed: true, now };
 
 testObservers("persistent-workspace", {
   inputs: observed(persistentWorkspaceMachine, workspaceObservers, {
@@ -109,6 +110,10 @@ testObservers("persistent-workspace", {
       { spec, meta: { finalizers, deletionTimestamp: ago(0) } },
       { ...withFinalizer, DELETED: { now }, NOT_DELETED: false },
     ),
+    "the TTL has not expired": situation(
+      { spec: { ttlSecondsAfterUnused: 1 } },
+      { TTL_SEEN: { ...ttl, ttlSeconds: 1, hasElapsed: false } },
+    ),
     "the TTL has expired": situation({ spec }, { TTL_SEEN: ttl }),
     retained: situation(
       { spec: { ...spec, cleanupPolicy: "Retain" } },
@@ -116,7 +121,7 @@ testObservers("persistent-workspace", {
     ),
     "a Run is active": situation(
       { spec, activeRuns: 1, lastCompletion: undefined },
-      { USE: { activeRuns: 1, now }, TTL_SEEN: { ...ttl, activeRuns: 1, lastCompletion: 0 } },
+      { USE: { activeRuns: 1, now }, TTL_SEEN: { ...ttl, activeRuns: 1 } },
     ),
     "the count was just written": situation({ activeRuns: 2, usageDue: now + 1 }),
     "the last Run ended a second ago": situation({ lastCompletion: now - 1000 }, ({ activeRuns, lastUsedTime }) => ({

@@ -3,6 +3,7 @@ import { parseTime, timestamp } from "#api/time.ts";
 import { recoveryObservers, type Seen } from "#controllers/run-recovery/observe.ts";
 import { type Seen as Decision, type Intent, schedulerObservers } from "#controllers/scheduler/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
+import { type PassTime, passTime } from "#kube/pass-time.ts";
 import { outcomeEvent } from "#machines/attempt-outcome.ts";
 import { type LostReason, type RunEvent, runMachine } from "#machines/run.ts";
 import type { Input } from "../every-path.ts";
@@ -81,7 +82,7 @@ const scheduling: Record<string, Scheduling> = {
   "an earlier assignment was not claimed": firstAttempt(decided(runOf(), { kind: "takeBack", epoch: 0 })),
 };
 
-type Recovery = Situation<typeof runMachine, Seen & { now: number }>;
+type Recovery = Situation<typeof runMachine, Seen & PassTime>;
 const pod = (status: Pod["status"] = {}, meta = {}): Pod => ({
   metadata: { name: "pod-a", uid: "uid-a", ...meta },
   spec: { containers: [] },
@@ -91,7 +92,7 @@ const found =
   ({ spec, ...given }: Partial<Seen> & { spec?: Partial<RunSpec> }, ...reports: RunEvent[]): Recovery =>
   ({ completionTime }) => {
     const run = runOf({ paused: true, ...spec });
-    const seen = { run, pod: pod(), runtimeExists: true, runningSince: undefined, now, ...given };
+    const seen = { run, pod: pod(), runtimeExists: true, runningSince: undefined, ...passTime(now), ...given };
     return completionTime === undefined ? { seen, reports } : undefined;
   };
 const lost = (reason: LostReason, text: string, maxAttempts = 1): RunEvent => ({
