@@ -56,6 +56,8 @@ export const annotations = {
   requestDigest: "kruntimes.io/request-digest",
   /** On a Run, the group that it belongs to within its submitter's share. Only the controller may set it. */
   shareGroup: "kruntimes.io/share-group",
+  /** On a child of a WorkflowRun, the concurrency groups in which it executes, as a JSON list. */
+  concurrencyGroups: "workflows.kruntimes.io/concurrency-groups",
   /** On a Run in a group, how many Runs came before it in its sequence. The group's most advanced Run is scheduled first. */
   sequence: "kruntimes.io/sequence",
   /** On a Runtime Pod, its logical capacity as JSON, e.g. `{"runs":2}`. */

@@ -238,6 +238,10 @@ const workflow = {
     "A newer run or job in the same concurrency group replaced this one.",
     "Check the newer run, which is mentioned in the status message.",
   ],
+  ConcurrencyDeadlock: [
+    "The job would wait forever for a concurrency group, because the holder of that group is waiting for the job.",
+    "Nest the groups in the status message in the same order in all workflows, and do not nest a group in itself.",
+  ],
   StatusTooLarge: [
     "The job does not fit within the size limit of the WorkflowRun's status.",
     "Use fewer steps and matrix instances, or move some jobs to a separate Workflow.",

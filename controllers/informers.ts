@@ -1,3 +1,5 @@
+import { annotatedGroups, inheritedGroups } from "#api/concurrency-groups.ts";
+import type { Batch } from "#api/kinds/batch.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
@@ -18,6 +20,7 @@ import {
 } from "#api/resources.ts";
 import { isIgnoredAfterRestore } from "#api/restored.ts";
 import { isTerminal } from "#api/runs.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import type { Archive } from "#archive/port.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
@@ -57,6 +60,24 @@ export const groupsOf = (run: WorkflowRun): string[] => [
   ...new Set(run.status?.concurrency?.flatMap(({ group }) => inNamespace(run, group))),
 ];
 
+const groupsUntil = (hasFinished: boolean, object: KubeObject): string[] =>
+  hasFinished || object.metadata.deletionTimestamp !== undefined
+    ? []
+    : inheritedGroups(object.metadata).flatMap((group) => inNamespace(object, group));
+
+/** Returns the concurrency groups in which a child of a WorkflowRun can still execute. */
+export const executionGroups = {
+  run: (run: Run) => groupsUntil(isTerminal(run.status?.phase), run),
+  batch: (batch: Batch) => groupsUntil(hasEnded(batch.status?.phase), batch),
+  workflowRun: (run: WorkflowRun) => groupsUntil(hasEnded(run.status?.phase), run),
+  /** A workspace gets its TTL when its job has ended. */
+  workspace: (workspace: PersistentWorkspace) =>
+    workspace.spec.ttlSecondsAfterUnused === undefined &&
+    workspace.metadata.ownerReferences?.some(({ kind, controller }) => controller && kind === workflowRuns.kind)
+      ? annotatedGroups(workspace.metadata).flatMap((group) => inNamespace(workspace, group))
+      : [],
+};
+
 function usesOf(workflow: Workflow): string[] {
   const used = usedBy(workflow.spec.jobs);
   const name = (kind: string) => (each: string) => `${kind}/${workflow.metadata.namespace}/${each}`;
@@ -82,6 +103,7 @@ export function createInformers(deps: ControllerDeps) {
           run.status?.reason === "DiskPressure" ? inNamespace(run, run.spec.workspace?.name) : [],
         awaitsPod: (run) => (awaitsPod(run) ? inNamespace(run, run.spec.runtime) : []),
         owner: controllerOf,
+        executesIn: executionGroups.run,
         ownerOfUnfinished: (run) => (isTerminal(run.status?.phase) ? [] : controllerOf(run)),
       },
     }),
@@ -95,7 +117,11 @@ export function createInformers(deps: ControllerDeps) {
     }),
     batches: createInformer(client, batches, {
       ...ofWork,
-      indexes: { runtime: (batch) => inNamespace(batch, batch.spec.runtime), owner: controllerOf },
+      indexes: {
+        runtime: (batch) => inNamespace(batch, batch.spec.runtime),
+        owner: controllerOf,
+        executesIn: executionGroups.batch,
+      },
     }),
     workspaces: createInformer(client, persistentWorkspaces, {
       ...ofWork,
@@ -103,6 +129,7 @@ export function createInformers(deps: ControllerDeps) {
         pod: (workspace) => inNamespace(workspace, workspace.status?.boundPod),
         owner: controllerOf,
         runtime: (workspace) => inNamespace(workspace, workspace.spec.runtime),
+        executesIn: executionGroups.workspace,
         needsPod: (workspace) => (needsPod(workspace) ? inNamespace(workspace, workspace.spec.runtime) : []),
       },
     }),
@@ -112,6 +139,9 @@ export function createInformers(deps: ControllerDeps) {
         owner: controllerOf,
         workflow: (run) => inNamespace(run, run.spec.workflowRef?.name),
         group: groupsOf,
+        waitsForGroup: (run) =>
+          run.status?.concurrency?.some(({ phase }) => phase === "Pending") ? namespace(run) : [],
+        executesIn: executionGroups.workflowRun,
       },
     }),
     /** The `uses` index prefixes the name with the kind: `Action/namespace/name`. */

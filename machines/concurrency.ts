@@ -6,7 +6,7 @@ import { clip } from "./lib/text.ts";
 import { write } from "./lib/write.ts";
 
 /** The rest of a concurrency group, as one member sees it. */
-interface Group {
+export interface GroupFacts {
   /** The groups of the jobs and runs that enclose this member. */
   readonly enclosingGroups: readonly string[];
   /** The name of the member whose turn it is, if that is another member. */
@@ -19,6 +19,10 @@ interface Group {
     readonly cancelInProgress?: boolean | undefined;
     readonly queue?: string | undefined;
   }[];
+  /** Names the work of a previous member that has not ended, such as a Run of a deleted WorkflowRun. */
+  readonly leftover?: string | undefined;
+  /** The members that wait for each other, and the group that each waits for. Set only for the newest, which is listed first. */
+  readonly cycle?: readonly { readonly name: string; readonly group: string }[] | undefined;
 }
 
 /** The workflow-run controller sends every event. */
@@ -26,7 +30,7 @@ export type ConcurrencyEvent =
   /** The group's name or the queue setting has no valid value. */
   | { type: "SETTINGS_INVALID"; message: string }
   /** The other members of the group. */
-  | ({ type: "GROUP_SEEN" } & Group);
+  | ({ type: "GROUP_SEEN" } & GroupFacts);
 
 /** The number of members that can wait in a group with `queue: max`, as on GitHub. */
 const maxQueued = 100;
@@ -44,27 +48,40 @@ export const isDeadlocked = ({ group }: Fields, enclosingGroups: readonly string
   enclosingGroups.includes(group);
 
 /** Returns the newest member that cancels this member, or takes its place as the only waiting member. */
-const successorIn = ({ first, newer }: Group) =>
+const successorIn = ({ first, newer }: GroupFacts) =>
   newer.findLast(
     ({ name, cancelInProgress, queue }) =>
       cancelInProgress || (first !== undefined && name !== first && queue !== "max"),
   );
 
-const where = ({ group }: Fields) => `concurrency group "${group}"`;
+export const isReplaced = (group: GroupFacts): boolean => successorIn(group) !== undefined;
 
-const wait = (fields: Fields, { first }: Group): Fields =>
-  setMessage(fields, { message: `${first} is in progress in ${where(fields)}` });
+const where = ({ group }: Pick<Fields, "group">) => `concurrency group "${group}"`;
+
+function wait(fields: Fields, { first, leftover }: GroupFacts): Fields {
+  const message =
+    first === undefined
+      ? `waiting for ${leftover} of the previous member of ${where(fields)} to end`
+      : `${first} is in progress in ${where(fields)}`;
+  return setMessage(fields, { message });
+}
+
+function breakCycle(fields: Fields, { cycle = [] }: GroupFacts): Fields {
+  const waits = cycle.map((one) => `${one.name} waits for ${where(one)}, which is held while`).join(" ");
+  const message = `deadlock: ${waits} ${cycle[0]?.name} waits; nest these groups in the same order in all workflows`;
+  return setMessage({ ...fields, reason: "ConcurrencyDeadlock" }, { message });
+}
 
 const overflow = (fields: Fields): Fields =>
   setMessage(fields, {
     message: `${maxQueued} runs and jobs are already waiting in ${where(fields)}, which is the limit`,
   });
 
-function cancel(fields: Fields, group: Group): Fields {
-  const message = isDeadlocked(fields, group.enclosingGroups)
-    ? `the enclosing job or WorkflowRun is also in ${where(fields)}, so they would wait for each other forever; use a different group`
-    : `superseded by ${successorIn(group)?.name} in ${where(fields)}`;
-  return setMessage(fields, { message });
+function cancel(fields: Fields, group: GroupFacts): Fields {
+  if (!isDeadlocked(fields, group.enclosingGroups))
+    return setMessage(fields, { message: `superseded by ${successorIn(group)?.name} in ${where(fields)}` });
+  const message = `the enclosing job or WorkflowRun is also in ${where(fields)}, so they would wait for each other forever; use a different group`;
+  return setMessage({ ...fields, reason: "ConcurrencyDeadlock" }, { message });
 }
 
 /** The state of a WorkflowRun or a job in its concurrency group. */
@@ -77,19 +94,23 @@ export const concurrencyMachine = setup({
   },
   guards: {
     /** An enclosing job or run is in the same group. */
-    parentIsInSameGroup: ({ context }, { enclosingGroups }: Group) => isDeadlocked(context.status, enclosingGroups),
+    parentIsInSameGroup: ({ context }, { enclosingGroups }: GroupFacts) =>
+      isDeadlocked(context.status, enclosingGroups),
     /** The member specifies `queue: max` and has to wait, but the queue is at its limit. */
-    queueIsFull: ({ context }, { first, waitingAhead }: Group) =>
+    queueIsFull: ({ context }, { first, waitingAhead }: GroupFacts) =>
       first !== undefined && context.status.queue === "max" && waitingAhead >= maxQueued,
     /** A newer member specifies cancel-in-progress, or both members wait and the newer member does not specify `queue: max`. */
-    newerMemberReplacesIt: (_, group: Group) => successorIn(group) !== undefined,
+    newerMemberReplacesIt: (_, group: GroupFacts) => isReplaced(group),
     /** A newer member replaces this member, or an enclosing job or run turns out to be in the same group. */
-    replacedOrDeadlocked: ({ context }, group: Group) =>
-      successorIn(group) !== undefined || isDeadlocked(context.status, group.enclosingGroups),
-    /** No other member is in progress or ahead of this member. */
-    isFirstInGroup: (_, { first }: Group) => first === undefined,
-    /** The status does not name the member that is in progress yet. */
-    waitMessageChanged: ({ context }, group: Group) => context.status.message !== wait(context.status, group).message,
+    replacedOrDeadlocked: ({ context }, group: GroupFacts) =>
+      isReplaced(group) || isDeadlocked(context.status, group.enclosingGroups),
+    /** Several members wait for each other's groups, and this member joined last. */
+    isNewestInCycle: (_, { cycle }: GroupFacts) => cycle !== undefined,
+    /** No other member is in progress or ahead of this member, and the work of previous members has ended. */
+    isFirstInGroup: (_, { first, leftover }: GroupFacts) => first === undefined && leftover === undefined,
+    /** The status does not name what the member is waiting for yet. */
+    waitMessageChanged: ({ context }, group: GroupFacts) =>
+      context.status.message !== wait(context.status, group).message,
   },
 }).createMachine({
   id: "concurrency",
@@ -113,7 +134,7 @@ export const concurrencyMachine = setup({
             target: "Cancelled",
             actions: write(cancel),
             description: "The run or job would have to wait for its own parent.",
-            meta: { writer: "controller" },
+            meta: { writer: "controller", reason: "ConcurrencyDeadlock" },
           },
           {
             guard: { type: "queueIsFull", params: ({ event }) => event },
@@ -130,6 +151,13 @@ export const concurrencyMachine = setup({
             meta: { writer: "controller" },
           },
           {
+            guard: { type: "isNewestInCycle", params: ({ event }) => event },
+            target: "Cancelled",
+            actions: write(breakCycle),
+            description: "The run or job is cancelled to break a deadlock. The message names the cycle.",
+            meta: { writer: "controller", reason: "ConcurrencyDeadlock" },
+          },
+          {
             guard: { type: "isFirstInGroup", params: ({ event }) => event },
             target: "InProgress",
             actions: write(proceed),
@@ -139,7 +167,7 @@ export const concurrencyMachine = setup({
           {
             guard: { type: "waitMessageChanged", params: ({ event }) => event },
             actions: write(wait),
-            description: "The status message shows which other run or job in the group is in progress.",
+            description: "The status message shows what the run or job is waiting for.",
             meta: { writer: "controller" },
           },
         ],

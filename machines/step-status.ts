@@ -15,6 +15,7 @@ export const cannotStartReasons = [
   "ArtifactStoreMismatch",
   "StatusTooLarge",
   "Superseded",
+  "ConcurrencyDeadlock",
 ] as const satisfies readonly Reason[];
 export type CannotStartReason = (typeof cannotStartReasons)[number];
 

@@ -307,6 +307,11 @@ export const ConcurrencyStatus = Type.Object({
     }),
   ),
   joinTime: Time("Time at which the run or job joined the group."),
+  reason: Type.Optional(
+    Enum(["ConcurrencyDeadlock"], {
+      description: "Set if the run or job was cancelled because it would wait forever.",
+    }),
+  ),
   message: message(),
 });
 export type ConcurrencyStatus = Static<typeof ConcurrencyStatus>;

@@ -1,5 +1,6 @@
 import type { Chunk, Ledger } from "#api/batch-ledger.ts";
 import { completionsOf, hasItemDirectories, linesOf } from "#api/batches.ts";
+import { groupsAnnotation, inheritedGroups } from "#api/concurrency-groups.ts";
 import { rangesOf } from "#api/index-set.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { ChunkSpec } from "#api/kinds/chunk.ts";
@@ -71,6 +72,7 @@ export function buildChunk(
         annotations: {
           ...only(metadata.annotations ?? {}, annotations.submitter),
           [annotations.shareGroup]: metadata.annotations?.[annotations.shareGroup] || uid,
+          ...groupsAnnotation(inheritedGroups(metadata)),
         },
         ownerReferences: [{ apiVersion, kind: batches.kind, name, uid, controller: true }],
       },

@@ -38,6 +38,8 @@ export interface Pass extends PassTime {
   readonly add: (effect: EffectOfJob) => void;
   /** The number of running jobs. Each matrix instance counts separately. */
   running: number;
+  /** The number of jobs that are not running, but have reserved a slot by joining their concurrency group. */
+  reserved: number;
   readonly backlog: Backlog;
 }
 
@@ -59,6 +61,7 @@ export function* advanceJobs(
     jobs: { ...before },
     budget: new Budget(seen.run.status),
     running: Object.values(before).filter(occupiesSlot).length,
+    reserved: Object.entries(before).filter(([id, job]) => reservesSlot(over, id, job)).length,
     backlog: yield* backlogOf(seen, Object.values(before), over),
   };
   let changed = false;
@@ -76,6 +79,10 @@ export function* advanceJobs(
 /** Whether a job occupies a slot under `spec.parallelism`. */
 const occupiesSlot = ({ phase, instances }: JobStatus): boolean =>
   instances === undefined && (phase === "Running" || phase === "Suspended" || phase === "Stopping");
+
+/** Without its slot, a job could hold a group while the job that has the slot waits for that group. */
+const reservesSlot = ({ memberships }: Pick<Pass, "memberships">, id: string, { phase }: JobStatus): boolean =>
+  (phase === "Waiting" || phase === "Queued") && memberships.of(id) !== undefined;
 
 interface InstanceOf {
   readonly instance?: Instance;
@@ -97,8 +104,9 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
   };
   const ending = cancelFacts(context, pass.ending, of.ending ?? supersededAt(membership, old));
   const { budget, isAboutToEnd, isSuspended, running, seen } = pass;
+  const hadReserved = reservesSlot(pass, id, old);
   const slots = {
-    jobs: { running, limit: seen.run.spec.parallelism },
+    jobs: { running: hadReserved ? running : running + pass.reserved, limit: seen.run.spec.parallelism },
     instances: of.instances,
     isSuspended,
     isAboutToEnd,
@@ -109,6 +117,9 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
     else if (job.concurrency && hasFreeSlot(slots))
       pass.memberships.join(id, job.concurrency, headOf(context), pass.now);
   });
+  pass.reserved += Number(reservesSlot(pass, id, next)) - Number(hadReserved);
+  // A job whose concurrency settings are invalid fails at once, so that the jobs after it can advance in this pass.
+  if (membership === undefined && pass.memberships.of(id)?.phase === "Cancelled") return advanceOne(pass, job, of);
   if (next === old) return false;
   pass.running += Number(occupiesSlot(next)) - Number(occupiesSlot(old));
   if (!occupiesSlot(old) && currentRunName(next) !== undefined) pass.backlog.inTransit++;
@@ -173,8 +184,7 @@ function* advanceInstances(pass: Pass, job: JobPlan, total: number): Work<boolea
   let instancesChanged = false;
   const before = instancesIn(pass.jobs, job.id, total);
   // An instance that is waiting in its concurrency group counts. Otherwise instances would displace each other in the group.
-  const counts = (id: string, status: JobStatus) =>
-    Number(occupiesSlot(status) || (pass.memberships.of(id) !== undefined && !hasEnded(status.phase)));
+  const counts = (id: string, status: JobStatus) => Number(occupiesSlot(status) || reservesSlot(pass, id, status));
   let running = before.filter((instance) => counts(...instance)).length;
   const runAttempt = pass.seen.run.status?.attempt;
   let failed = failFast ? before.find(([, status]) => triggersFailFast(status, runAttempt))?.[0] : undefined;

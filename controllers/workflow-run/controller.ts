@@ -65,7 +65,7 @@ export function createWorkflowRunController(
   const memories = new Map<string, Memory>();
   const rightOfWay = createRightOfWay(clock);
   const family = familyOf(informers);
-  const turnsOf = createGroups(informers, (run) => controller.enqueue(keyOf(run)));
+  const turnsOf = createGroups(informers, clock, (run) => controller.enqueue(keyOf(run)));
   const effects = createEffects(deps, informers, {
     workspaceTtlSeconds: settings.workspaceTtlSeconds,
     freeze: sources.freeze,
@@ -146,7 +146,7 @@ export function createWorkflowRunController(
       {
         gather: () => gather(key),
         step: async (seen, time) => {
-          const pass = await inSlices(advancing(seen, time), clock);
+          const pass = await inSlices(advancing({ ...seen, turns: turnsOf(seen.run, time) }, time), clock);
           const { status, changed, effects: due, answers, applied } = pass;
           yielding = pace(seen.run, status, signal);
           if (due.length > 0 && yielding === undefined) rightOfWay.claim();
@@ -251,7 +251,6 @@ export function createWorkflowRunController(
       relatives: () => family.relativesOf(run),
       runtimeOf: (name) => informers.runtimes.get(`${run.metadata.namespace}/${name}`),
       hasContainers: settings.hasContainers,
-      turns: turnsOf(run),
       refused: memory.refused,
       sightings: memory.sightings,
     };

@@ -1,7 +1,9 @@
+import { groupsAnnotation } from "#api/concurrency-groups.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { type Run, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import type { New } from "#api/meta.ts";
+import { labels } from "#api/labels.ts";
+import type { New, NewMeta } from "#api/meta.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { autoscalingOf } from "#api/runtimes.ts";
@@ -22,6 +24,7 @@ import { memberOf } from "#workflows/values.ts";
 import { type Effect, stepOf } from "./advance.ts";
 import { buildRun } from "./build-run.ts";
 import { childKinds } from "./child-kinds.ts";
+import { groupsAround } from "./concurrency/members.ts";
 import { followUps } from "./follow-ups.ts";
 import { type JobContext, jobContext, runtimeNameOf } from "./job-context.ts";
 import { podOf } from "./job-pod.ts";
@@ -157,7 +160,7 @@ export function createEffects(
     informer: Informer<T>,
   ): Promise<boolean> {
     try {
-      informer.noteWrite(await live.create(object));
+      informer.noteWrite(await live.create(withGroups(object, stored(seen))));
     } catch (error) {
       if (isAlreadyExists(error)) {
         // Another owner's object does not trigger a pass.
@@ -247,6 +250,12 @@ export function createEffects(
     ];
     await runLanes(tasks, { laneOf: ({ name }) => name, limit: effectsAtOnce }, (task) => task.do());
   }
+}
+
+function withGroups<T extends { readonly metadata: NewMeta }>(child: T, owner: WorkflowRun): T {
+  const { metadata } = child;
+  const added = groupsAnnotation(groupsAround(owner, metadata.labels?.[labels.job]));
+  return added ? { ...child, metadata: { ...metadata, annotations: { ...metadata.annotations, ...added } } } : child;
 }
 
 /** The maximum length of a Run's `spec.termination.message`. */

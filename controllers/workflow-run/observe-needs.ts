@@ -96,7 +96,8 @@ export function observeIf(context: JobContext, findLeftOut: () => string | undef
     ...(!asked.ok && continuedMarker(context)),
     ...(leftOut !== undefined && { leftOut }),
     dependencies,
-    isSuspended,
+    // A job that was replaced must release its group without waiting for a Resume.
+    isSuspended: isSuspended && whySuperseded(context.membership) === undefined,
     now,
   };
 }
@@ -111,7 +112,9 @@ export function observeStartError(context: JobContext, findError: () => StartErr
   const { membership, now } = context;
   const message = whySuperseded(membership);
   const error: StartError | undefined =
-    message === undefined ? findError() : { reason: membership?.group ? "Superseded" : "ExpressionFailed", message };
+    message === undefined
+      ? findError()
+      : { reason: membership?.group ? (membership.reason ?? "Superseded") : "ExpressionFailed", message };
   return error && { ...error, ...continuedMarker(context), now };
 }
 

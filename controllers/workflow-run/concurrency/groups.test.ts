@@ -159,3 +159,80 @@ test("a run keeps its place in its group when one of its gates is resumed", asyn
   await plane.until(async () => (await plane.find(workflowActions, "resume"))?.status?.phase === "Succeeded");
   expect(await memberships()).toEqual(before);
 });
+
+test.each([
+  ["a job", {}],
+  ["a matrix", { strategy: { matrix: { n: [1, 2] } } }],
+])("with parallelism 1, %s and a called Workflow can share a group", async (_, more) => {
+  const { plane, ends } = await world(
+    { jobs: { db: waits("1m", { concurrency: "g", ...more }), web: { uses: "inner" } } },
+    { inner: { concurrency: "g", jobs: { a: waits("1m") } } },
+  );
+  const spec = { workflowRef: { name: "ci" }, parallelism: 1 };
+  await plane.create(workflowRuns, { metadata: { name: "a", namespace }, spec });
+  expect(await ends()).toEqual([1, "Succeeded", "Succeeded"]);
+});
+
+test("a run ends although many jobs in a row have an invalid group", async () => {
+  const strategy = { matrix: { n: [..."0123456789"] }, "max-parallel": 1, "fail-fast": false };
+  const { inTurn, all } = await world({ jobs: { a: waits("1m", { concurrency: "${{ '' }}", strategy }) } });
+  await inTurn("a");
+  expect((await all())[0]?.status).toMatchObject({ phase: "Failed", reason: "ExpressionFailed" });
+});
+
+test("a job that is replaced while its run is suspended releases the group", async () => {
+  const concurrency = { group: "g", "cancel-in-progress": "${{ run.name == 'c' }}" };
+  const { plane, inTurn, all } = await world({ jobs: { a: waits("1m", { concurrency }) } });
+  await inTurn("a", "b");
+  await plane.client.of(workflowRuns).patch({ name: "b", namespace }, { spec: { suspend: true } });
+  await plane.elapse(60_000);
+  await inTurn("c");
+  expect((await all()).map(({ status }) => status?.jobs?.a?.phase)).toEqual(["Succeeded", "Failed", "Suspended"]);
+});
+
+const inputs = { outer: {}, inner: {} };
+const [outer, inner] = ["${{ inputs.outer }}", "${{ inputs.inner }}"];
+const call = (uses: string): JobSpec => ({ uses, with: { outer, inner } });
+const later = (second: JobSpec) => ({ first: waits("10s"), second: { ...second, needs: "first" } });
+
+/** Starts one run for each pair of letters. It holds the first group, and later needs the second group. */
+async function nested(ci: WorkflowSpec, pairs: readonly string[], concurrency: unknown = inner) {
+  const { create, plane, ends, all } = await world(
+    { inputs, ...ci },
+    { middle: { inputs, jobs: later(call("leaf")) }, leaf: { inputs, concurrency, jobs: { a: waits("1s") } } },
+  );
+  for (const pair of pairs) await create(pair, { outer: pair[0], inner: pair[1] }).then(() => plane.elapse(1000));
+  await ends();
+  return (await all()).filter(({ metadata }) => pairs.includes(metadata.name)).map(({ status }) => status);
+}
+
+const runAndJob = { concurrency: outer, jobs: later(waits("1s", { concurrency: inner })) };
+const jobAndCall = { jobs: { a: { ...call("middle"), concurrency: outer } } };
+
+test("the job that closes a cycle of groups fails and names the cycle", async () => {
+  expect(await nested(runAndJob, ["ab", "bc", "ca"])).toMatchObject([
+    { phase: "Succeeded" },
+    { phase: "Succeeded" },
+    {
+      reason: "ConcurrencyDeadlock",
+      message: expect.stringMatching(/WorkflowRun ca .*"a".*WorkflowRun ab .*"b".*WorkflowRun bc .*"c"/),
+    },
+  ]);
+});
+
+test("a cycle through called Workflows is broken too", async () => {
+  expect(await nested(jobAndCall, ["ab", "ba"])).toMatchObject([
+    { phase: "Succeeded" },
+    { phase: "Failed", message: expect.stringContaining("deadlock") },
+  ]);
+});
+
+test("a chain of groups is not a cycle", async () => {
+  expect(await nested(runAndJob, ["ab", "bc", "cd"])).toMatchObject(Array(3).fill({ phase: "Succeeded" }));
+});
+
+test("a cycle that cancel-in-progress resolves is not a deadlock", async () => {
+  const concurrency = { group: inner, "cancel-in-progress": "${{ inputs.inner == 'a' }}" };
+  const ends = await nested(jobAndCall, ["ab", "ba"], concurrency);
+  expect(ends).toMatchObject([{ reason: "Superseded" }, { phase: "Succeeded" }]);
+});

@@ -17,7 +17,7 @@ export class ControlPlane {
   readonly clock = new VirtualClock();
   readonly api: ApiServer;
   readonly client: Client;
-  readonly #ending = new AbortController();
+  #ending = new AbortController();
   #controllers: Controller[] = [];
 
   /** @param admission additional rules by which the server rejects objects */
@@ -38,6 +38,12 @@ export class ControlPlane {
     await this.until(() => ready);
     for (const controller of this.#controllers) controller.start(this.#ending.signal);
     await this.settle();
+  }
+
+  /** Stops the controllers and their caches, but keeps the objects for another {@link start}. */
+  stopControllers(): void {
+    this.#ending.abort();
+    this.#ending = new AbortController();
   }
 
   stop(): void {

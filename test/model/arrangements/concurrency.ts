@@ -1,14 +1,16 @@
-import { workflowRuns } from "#api/resources.ts";
+import type { ConcurrencyStatus } from "#api/kinds/workflow-run.ts";
+import { runs, workflowRuns } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
 import type { ConcurrencyEvent } from "#machines/concurrency.ts";
 import { lifecycle } from "#machines/index.ts";
-import { alone, behind, queued } from "../samples/concurrency.ts";
+import { alone, behind, inCycle, queued } from "../samples/concurrency.ts";
 import { arranged, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 import { job, step, WorkflowStage } from "./workflow-stage.ts";
 
 const message = "text for people";
 const replaced = { ...alone, newer: [{ name: "later", cancelInProgress: true }] };
+const member = { phase: "Pending", group: "g", queue: "max", joinTime: timestamp(0) } as const;
 const inGroup = (cancels: boolean) => ({
   jobs: { build: job([step("test")], { concurrency: { group: "g", "cancel-in-progress": cancels } }) },
 });
@@ -22,12 +24,17 @@ async function other(stage: WorkflowStage, name: string, cancels = false): Promi
   await plane.create(workflowRuns, { metadata: { name, namespace }, spec: inGroup(cancels) });
 }
 
-/** A job that is cancelled as soon as it joins its group, which has the given number of members. */
+async function finishBefore({ plane }: WorkflowStage): Promise<void> {
+  const name = (await plane.find(workflowRuns, "before"))?.status?.jobs?.build?.steps?.[0]?.runName ?? "";
+  await plane.client.of(runs).patch({ name, namespace }, { status: { phase: "Cancelled" } }, { subresource: "status" });
+}
+
+/** A job that is cancelled as soon as it joins its group. Another run has the given memberships. */
 function rejected(
   name: string,
   event: ConcurrencyEvent,
   concurrency: unknown,
-  members = 0,
+  members: ConcurrencyStatus[] = [],
 ): Scene<WorkflowStage, ConcurrencyEvent> {
   return {
     name,
@@ -39,14 +46,13 @@ function rejected(
       const stage = new WorkflowStage({ spec: { workflowRef: { name: "ci" } }, workflows: { ci } }, ({ status }) =>
         status?.phase === "Failed" ? "Cancelled" : "Pending",
       );
-      const member = { phase: "Pending", group: "g", queue: "max", joinTime: timestamp(0) } as const;
       await stage.plane.create(
         workflowRuns,
         { metadata: { name: "many", namespace }, spec: { workflowRef: { name: "deleted" } } },
         {
           phase: "Running",
           jobs: { a: { phase: "Running" } },
-          concurrency: Array.from({ length: members }, (_, n) => ({ ...member, job: `j${n}` })),
+          concurrency: members,
         },
       );
       await stage.start();
@@ -54,6 +60,33 @@ function rejected(
     },
   };
 }
+
+/** Two runs whose jobs each need the group of the other run. */
+const deadlocked: Scene<WorkflowStage, ConcurrencyEvent> = {
+  name: "a job that closes a cycle",
+  start: queued,
+  hasNeighbours: true,
+  events: ({ value }) => (value === "Pending" ? [inCycle] : []),
+  async build() {
+    const nested = (outer: string, inner: string, duration: string) => ({
+      concurrency: outer,
+      jobs: {
+        wait: job([{ suspend: { duration } }]),
+        build: job([step("test")], { needs: "wait", concurrency: inner }),
+      },
+    });
+    const workflows = { ci: nested("a", "b", "2s"), other: nested("b", "a", "1s") };
+    const stage = new WorkflowStage({ spec: { workflowRef: { name: "ci" } }, workflows }, ({ status }) =>
+      status?.reason === "ConcurrencyDeadlock" ? "Cancelled" : "Pending",
+    );
+    await stage.start();
+    await stage.plane.create(workflowRuns, {
+      metadata: { name: "other", namespace },
+      spec: { workflowRef: { name: "other" } },
+    });
+    return stage;
+  },
+};
 
 export const concurrencyArrangements = arranged<WorkflowStage, ConcurrencyEvent>({
   scenes: [
@@ -80,12 +113,18 @@ export const concurrencyArrangements = arranged<WorkflowStage, ConcurrencyEvent>
     },
     rejected("a group without a name", { type: "SETTINGS_INVALID", message }, "${{ '' }}"),
     rejected("a job in its run's group", { ...alone, enclosingGroups: ["group"] }, "parent"),
-    rejected("a full queue", { ...behind, waitingAhead: 100 }, { group: "g", queue: "max" }, 101),
+    rejected(
+      "a full queue",
+      { ...behind, waitingAhead: 100 },
+      { group: "g", queue: "max" },
+      Array.from({ length: 101 }, (_, n) => ({ ...member, job: `j${n}` })),
+    ),
+    deadlocked,
   ],
   arrange: {
     SETTINGS_INVALID: (stage) => stage.exists(),
     async GROUP_SEEN(stage, event) {
-      if (event === alone) await stage.plane.client.of(workflowRuns).delete({ name: "before", namespace });
+      if (event === alone) await finishBefore(stage);
       else if (event === replaced) await other(stage, "later", (await stage.state()) === "InProgress");
       else await stage.exists();
     },

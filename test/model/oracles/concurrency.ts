@@ -21,7 +21,21 @@ function outcome(before: Status, sent: Move["event"]): [phase: string, message?:
     const bothWait = ![undefined, name].includes(event.first);
     if (cancelInProgress || (bothWait && !queue)) return [end, `superseded by ${name} in ${group}`];
   }
-  return hasStarted || !event.first ? ["InProgress"] : ["Pending", `${event.first} is in progress in ${group}`];
+  if (hasStarted) return ["InProgress"];
+  if (event.cycle) {
+    const waits = [
+      ...event.cycle.map((one) => `${one.name} waits for concurrency group "${one.group}"`),
+      `${event.cycle[0]?.name} waits`,
+    ];
+    return [
+      end,
+      `deadlock: ${waits.join(", which is held while ")}; nest these groups in the same order in all workflows`,
+    ];
+  }
+  if (event.first) return ["Pending", `${event.first} is in progress in ${group}`];
+  return event.leftover
+    ? ["Pending", `waiting for ${event.leftover} of the previous member of ${group} to end`]
+    : ["InProgress"];
 }
 
 function changes(before: Status, event: Move["event"]): boolean {
@@ -37,6 +51,8 @@ export const concurrencyOracle: Oracle = {
   check: ({ before, after, event }) =>
     claims({
       "a member keeps its group and its age": after.group === before.group && after.joinTime === before.joinTime,
+      "only a deadlock has a reason":
+        (after.reason === "ConcurrencyDeadlock") === /^deadlock|forever/.test(String(after.message)),
       "the message explains why the member is not in progress": isSameMessage(after.message, outcome(before, event)[1]),
     }),
 };

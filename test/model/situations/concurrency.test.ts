@@ -1,6 +1,7 @@
 import { timestamp } from "#api/time.ts";
 import { groupSeenBy } from "#controllers/workflow-run/concurrency/groups.ts";
-import { type GroupSeen, groupObservers, type Member } from "#controllers/workflow-run/concurrency/observe-group.ts";
+import type { Member } from "#controllers/workflow-run/concurrency/members.ts";
+import { type GroupSeen, groupObservers } from "#controllers/workflow-run/concurrency/observe-group.ts";
 import { type ConcurrencyEvent, concurrencyMachine } from "#machines/concurrency.ts";
 import { alone } from "../samples/concurrency.ts";
 import { observed, type Situation, testObservers } from "./situations.ts";
@@ -19,9 +20,10 @@ const name = "WorkflowRun b";
 function group(
   members: Member[],
   facts: Partial<Extract<ConcurrencyEvent, { type: "GROUP_SEEN" }>> = {},
+  more: Partial<GroupSeen> = {},
 ): Situation<typeof concurrencyMachine, GroupSeen> {
   return () => ({
-    seen: groupSeenBy(own, members, members[0], facts.enclosingGroups ?? []),
+    seen: { ...groupSeenBy(own, members, members[0], facts.enclosingGroups ?? []), ...more },
     reports: [{ ...alone, ...facts }],
   });
 }
@@ -31,6 +33,18 @@ testObservers("concurrency", {
     "the only member": group([own]),
     "the parent is in the group": group([], { enclosingGroups: ["group"] }),
     "an older member is in progress": group([older, own], { first }),
+    "a Run of a deleted member is left": group([own], { leftover: "Run a" }, { leftover: "Run a" }),
+    "the member closes a cycle": group(
+      [older, own],
+      {
+        first,
+        cycle: [
+          { name: "WorkflowRun own", group: "group" },
+          { name, group: "other" },
+        ],
+      },
+      { cycle: [own, member("b", 2, { group: "other" })] },
+    ),
     "a newer member also waits": group([older, own, member("b", 201)], { first, newer: [{ name }] }),
     "a newer member queues": group([older, own, member("b", 201, { queue: "max" })], {
       first,

@@ -112,6 +112,17 @@ export function groupCases<Event>(
       resolved,
       { type: "CANNOT_START", reason: "Superseded", message, now },
     ],
+    "the job would wait forever": [
+      {
+        plan,
+        context: {
+          membership: { phase: "Cancelled", group: "deploy", joinTime: "", reason: "ConcurrencyDeadlock", message },
+        },
+      },
+      ...satisfied,
+      resolved,
+      { type: "CANNOT_START", reason: "ConcurrencyDeadlock", message, now },
+    ],
     "the group has no name": [
       member("Cancelled", ""),
       ...satisfied,
@@ -141,6 +152,7 @@ export function queuedCases<Event>(plan: Objects["plan"], due: (status: JobStatu
     "max-parallel is reached": at(0, { instances: { running: 2, limit: 2 } }),
     "the run is suspended": at(0, { isSuspended: true }),
     "the run is about to end": at(0, { isAboutToEnd: true }),
-    "the run is ending": (status: JobStatus) => [{ plan, pass: { ending } }, cancel, slotsSeen(status), due(status)] as const,
+    "the run is ending": (status: JobStatus) =>
+      [{ plan, pass: { ending } }, cancel, slotsSeen(status), due(status)] as const,
   };
 }

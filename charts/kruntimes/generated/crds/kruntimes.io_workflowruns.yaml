@@ -780,6 +780,11 @@ spec:
                         description: Time at which the run or job joined the group.
                         type: string
                         format: date-time
+                      reason:
+                        description: Set if the run or job was cancelled because it would wait forever.
+                        type: string
+                        enum:
+                          - ConcurrencyDeadlock
                       message:
                         description: Human-readable details about the current state.
                         type: string

@@ -1,0 +1,95 @@
+import { expect, onTestFinished, test } from "vitest";
+import type { JobSpec } from "#api/kinds/job.ts";
+import { annotations } from "#api/labels.ts";
+import { persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { createBatchController } from "#controllers/batch/controller.ts";
+import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
+import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { job, namespace } from "#test/support/action-world.ts";
+
+const named = (name: string) => ({ name, namespace });
+const script = job(["one"]);
+const kinds: [string, JobSpec][] = [
+  ["a job", script],
+  ["a called Workflow", { uses: "inner" }],
+  ["a Batch", { "runs-on": "bash", batch: { completions: 1, run: "true" } }],
+];
+
+/** The run `holder` holds a group and has one Run. The runs in `waiting` queue behind it. */
+async function setUp(work: JobSpec, waiting = ["next"]) {
+  const plane = new ControlPlane();
+  onTestFinished(() => plane.stop());
+  const { client } = plane;
+  const template = { spec: { containers: [{ name: "runtime", image: "x" }] } };
+  await plane.create(runtimes, { metadata: named("bash"), spec: { template } });
+  await plane.create(workflows, { metadata: named("inner"), spec: { jobs: { a: script } } });
+  const start = () =>
+    plane.start((deps, informers) => [
+      createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 3600 }),
+      createBatchController(deps, informers),
+    ]);
+  await start();
+  for (const name of ["holder", ...waiting]) {
+    const jobs = { a: { ...work, concurrency: { group: "g", queue: "max" } } };
+    await plane.create(workflowRuns, { metadata: named(name), spec: { jobs } });
+    await plane.elapse(2000);
+  }
+  const [run] = (await client.of(runs).list({ namespace })).items;
+  if (run === undefined) throw new Error("the holder has no Run");
+  const workspace = named(run.spec.workspace?.name ?? "");
+  async function nextAfter(ms: number) {
+    await plane.elapse(ms);
+    return (await plane.find(workflowRuns, "next"))?.status?.concurrency?.[0];
+  }
+  return { plane, client, run, workspace, start, nextAfter };
+}
+
+test.each(kinds.slice(0, 2))(
+  "after %s is deleted, the group waits for its agent, even across a restart",
+  async (_, work) => {
+    const { plane, client, workspace, start, nextAfter } = await setUp(work);
+    plane.stopControllers();
+    await client.of(workflowRuns).delete(named("holder"));
+    await start();
+    expect(await nextAfter(60_000)).toMatchObject({
+      phase: "Pending",
+      message: expect.stringContaining(workspace.name),
+    });
+    await client.of(persistentWorkspaces).patch(workspace, { metadata: { finalizers: null } });
+    expect(await nextAfter(100)).toMatchObject({ phase: "InProgress" });
+  },
+);
+
+test.each(kinds)("the orphaned work of %s keeps the group", async (_, work) => {
+  const { client, nextAfter } = await setUp(work);
+  await client.of(workflowRuns).delete(named("holder"), { propagationPolicy: "Orphan" });
+  expect(await nextAfter(60_000)).toMatchObject({ phase: "Pending" });
+});
+
+test.each([false, true])("the program of a deleted Run gets time to exit (restart: %s)", async (restarts) => {
+  const { plane, client, run, start, nextAfter } = await setUp(script);
+  if (restarts) plane.stopControllers();
+  await client.of(runs).delete(run.metadata);
+  if (restarts) await start();
+  expect(await nextAfter(9000)).toMatchObject({ phase: "Pending" });
+  expect(await nextAfter(1100)).toMatchObject({ phase: "InProgress" });
+});
+
+test("the chunks of a deleted Batch get time to exit", async () => {
+  const { client, nextAfter } = await setUp({ "runs-on": "bash", batch: { completions: 1, run: "true" } });
+  await client.of(workflowRuns).delete(named("holder"));
+  expect(await nextAfter(9000)).toMatchObject({ phase: "Pending" });
+  expect(await nextAfter(1100)).toMatchObject({ phase: "InProgress" });
+});
+
+test("neither a deleted waiting run nor a user's Run with the annotation delays the next member", async () => {
+  const { plane, client, run, nextAfter } = await setUp(script, ["deleted", "next"]);
+  await client.of(workflowRuns).patch(named("deleted"), { metadata: { finalizers: ["example.com/keep"] } });
+  await client.of(workflowRuns).delete(named("deleted"));
+  await plane.create(runs, {
+    metadata: { ...named("copy"), annotations: { [annotations.concurrencyGroups]: '["g"]' } },
+    spec: { runtime: "bash", source: { inline: "true" } },
+  });
+  await client.of(runs).patch(run.metadata, { status: { phase: "Cancelled" } }, { subresource: "status" });
+  expect(await nextAfter(200)).toMatchObject({ phase: "InProgress" });
+});
