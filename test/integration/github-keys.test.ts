@@ -57,6 +57,20 @@ test.concurrent("a server of one step is there for the next, may print, and ends
   await expect.poll(() => existsSync(`/proc/${status?.jobs?.a?.steps?.[0]?.outputs?.pid}/cwd`)).toBe(false);
 });
 
+test.concurrent("the variables of a step's discarded attempt are not visible", async () => {
+  const discarded = "touch tried; echo A=discarded >> $KRUNTIME_ENV; echo /discarded >> $KRUNTIME_PATH; exit 1";
+  const steps = [
+    { run: "echo A=first >> $KRUNTIME_ENV" },
+    { run: `[ -e tried ] || { ${discarded}; }; echo B=$A >> $KRUNTIME_ENV`, retry: { attempts: 2 } },
+    { run: "printf 'a=%s\\nb=%s\\npath=%s\\n' $A $B \"$PATH\" >> $KRUNTIME_OUTPUTS" },
+  ];
+  expect((await ended("discarded", { a: job(steps) }))?.jobs?.a?.steps?.[2]?.outputs).toEqual({
+    a: "first",
+    b: "first",
+    path: expect.not.stringContaining("/discarded"),
+  });
+});
+
 test.concurrent.each([
   ["broken", { run: "echo horse >> $KRUNTIME_ENV" }, /KRUNTIME_ENV.*line 1: "..." is neither/],
   ["reserved", { run: "echo HOME=/ >> $KRUNTIME_ENV" }, /HOME is set by kruntimes/],

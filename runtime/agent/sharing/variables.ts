@@ -25,17 +25,15 @@ export type SharedVariables = Pick<ExecuteRequest, "env" | "platformEnv" | "path
  */
 export async function sharedVariables(
   files: Files,
-  { spec }: Run,
+  { metadata, spec }: Run,
   layout: RunLayout,
   env: SharedVariables["env"],
 ): Promise<SharedVariables> {
   const { workspace, summary, outputs } = layout;
   if (workspace === undefined) return { env };
-  const read = (path: string) =>
-    files.readFile(path, limits.totalBytes + 1).catch((error: Error) => {
-      if (isFilesError(error, "Missing")) return new Uint8Array();
-      throw new SharedFileError(`${path} cannot be read: ${error.message}`);
-    });
+  const canBeRetried = (spec.retryPolicy?.maxAttempts ?? 1) > 1;
+  const read = async (path: string) =>
+    canBeRetried ? resetForAttempt(files, path, metadata.uid) : ((await readShared(files, path)) ?? new Uint8Array());
   const [written, directories] = await Promise.all([read(workspace.env), read(workspace.path)]);
   const own = spec.mode?.task?.shared?.ownEnv ?? [];
   const { TMPDIR, ...handed } = Object.fromEntries(variablesIn(written).filter(([name]) => !own.includes(name)));
@@ -52,6 +50,25 @@ export async function sharedVariables(
     platformEnv: { ...named("KRUNTIME_"), ...(TMPDIR !== undefined && { TMPDIR }) },
     pathPrefix: new TextDecoder().decode(directories).split(/\r?\n/).filter(Boolean).reverse().join(":"),
   };
+}
+
+function readShared(files: Files, path: string): Promise<Uint8Array | undefined> {
+  return files.readFile(path, limits.totalBytes + 1).catch((error: Error) => {
+    if (isFilesError(error, "Missing")) return undefined;
+    throw new SharedFileError(`${path} cannot be read: ${error.message}`);
+  });
+}
+
+/**
+ * Discards what the Run's earlier attempts wrote to a shared file, and returns its content. The first attempt keeps a copy in
+ * the workspace, so that the copy survives a restart of the agent.
+ */
+async function resetForAttempt(files: Files, path: string, runUid: string): Promise<Uint8Array> {
+  const copy = `${path}-before-${runUid}`;
+  const saved = await readShared(files, copy);
+  const content = saved ?? (await readShared(files, path)) ?? new Uint8Array();
+  await files.writeFile(saved === undefined ? copy : path, content);
+  return content;
 }
 
 function variablesIn(file: Uint8Array): [string, string][] {
