@@ -3,6 +3,7 @@
  * the parent's statechart, so a parent cannot contradict its members.
  */
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { Reason } from "#api/reasons.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 
 /** Whether a step or job is running, suspended or still stopping. */
@@ -15,6 +16,22 @@ export function isBad(member: Pick<StepStatus | JobStatus, "phase" | "continued"
   return member.phase === "Cancelled" || (member.phase === "Failed" && member.continued !== true);
 }
 
+/** The reasons for which a job is skipped although it was meant to run. */
+const skippedByStop: readonly (string | undefined)[] = [
+  "TimedOut",
+  "Stopped",
+  "Terminated",
+  "InstanceFailed",
+] satisfies Reason[];
+
+/**
+ * Whether a job keeps its matrix and its run from succeeding. A job that a stop skipped counts too, because a Retry of other jobs
+ * can remove the cause of the stop.
+ */
+export function failsRun(job: JobStatus): boolean {
+  return isBad(job) || (job.phase === "Skipped" && skippedByStop.includes(job.reason));
+}
+
 /** The combined outcome of a group's members. It is `Open` while any member is active or has yet to start. */
 export type Sum = "Open" | "Succeeded" | "Failed";
 
@@ -23,17 +40,20 @@ export type Sum = "Open" | "Succeeded" | "Failed";
  * skipped by their conditions.
  */
 export function sumOfSteps(steps: readonly StepStatus[]): Sum {
-  return sum(steps);
+  return sum(steps, isBad);
 }
 
 /** Jobs are independent. The run continues after one job fails, so all jobs must have finished. */
 export function sumOfJobs(jobs: readonly JobStatus[]): Sum {
-  return sum(jobs);
+  return sum(jobs, failsRun);
 }
 
-function sum(members: readonly (StepStatus | JobStatus)[]): Sum {
+function sum<Member extends StepStatus | JobStatus>(
+  members: readonly Member[],
+  fails: (member: Member) => boolean,
+): Sum {
   if (!members.every((member) => hasEnded(member.phase))) return "Open";
-  return members.some(isBad) ? "Failed" : "Succeeded";
+  return members.some(fails) ? "Failed" : "Succeeded";
 }
 
 /** Whether no step is active and another step may still start, which requires the job's workspace. */
@@ -46,9 +66,31 @@ export function noStepEnded(steps: readonly Pick<StepStatus, "phase" | "steps" |
   return steps.every((step) => (step.runName === undefined || !hasEnded(step.phase)) && noStepEnded(step.steps ?? []));
 }
 
-/** Returns whether a stopped run has cleanup jobs that were not asked to stop, and are running or will run. */
-export function hasCleanupJobs({ reason, jobs = {} }: Pick<WorkflowRunStatus, "reason" | "jobs">): boolean {
-  return reason === "Stopped" && Object.values(jobs).some(({ phase }) => !hasEnded(phase) && phase !== "Stopping");
+/** The failures of a job or step that result from a decision. */
+const interruptions: readonly (string | undefined)[] = ["GateStopped", "Cancelled", "ChildDeleted"] satisfies Reason[];
+
+/** Whether a job or step, or any work in it, was rejected, stopped or replaced. No `retry` setting repeats such work. */
+export function wasInterrupted(work: Partial<Pick<JobStatus, "phase" | "reason" | "noRetry" | "steps">>): boolean {
+  const { phase, reason, noRetry = false, steps = [] } = work;
+  return (
+    noRetry ||
+    reason === "Superseded" ||
+    (phase === "Failed" && interruptions.includes(reason)) ||
+    steps.some(wasInterrupted)
+  );
+}
+
+type StoppingRun = Pick<WorkflowRunStatus, "reason" | "jobs">;
+
+/** Returns whether a stopping run has cleanup jobs that were not asked to stop, and are running or will run. */
+export function hasCleanupJobs({ reason, jobs = {} }: StoppingRun): boolean {
+  return reason !== "Terminated" && Object.values(jobs).some(({ phase }) => !hasEnded(phase) && phase !== "Stopping");
+}
+
+/** Returns whether a stopped run, or a Workflow that it called, can have cleanup jobs. Only a timeout limits their time. */
+export function hasUnlimitedCleanup(run: StoppingRun): boolean {
+  const isCalling = ({ phase, workflowRunName }: JobStatus) => phase === "Stopping" && workflowRunName !== undefined;
+  return run.reason === "Stopped" && (hasCleanupJobs(run) || Object.values(run.jobs ?? {}).some(isCalling));
 }
 
 /** Returns the next step to run or skip, provided that the job is running and all earlier steps have ended. */

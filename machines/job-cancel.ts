@@ -1,10 +1,8 @@
-/** Decides which jobs a request to stop applies to, and whether a stopping job may clean up. */
+/** Decides which jobs a request to stop applies to. */
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
 import { isBad } from "./derive.ts";
 import * as moves from "./job-status.ts";
 import { write } from "./lib/write.ts";
-import type { Course } from "./work/step-turn.ts";
 import { facts, type IfResult, type Move, type Why } from "./work/turn.ts";
 
 export interface StopRequest {
@@ -15,6 +13,10 @@ export interface StopRequest {
 export interface CancelFacts extends StopRequest, Partial<Pick<IfResult, "checksStatus" | "value">> {
   /** The request allows cleanup jobs, so the job's `if` is reported too. */
   readonly allowsCleanup?: boolean;
+  /** The job's dependencies have finished, and its `if` would be true if the run were not stopping. */
+  readonly trueWithoutStop?: boolean;
+  /** The run has timed out, and the job's time for cleanup has passed. */
+  readonly isOutOfTime?: boolean;
   /** A second request, from the job's matrix or concurrency group. It also applies to cleanup jobs. */
   readonly otherRequest?: StopRequest;
 }
@@ -24,7 +26,8 @@ type Stop = Move<moves.JobFields, Why<moves.JobCancelReason>>;
 
 /** Returns the request that applies to a waiting job. The value of `if` counts only once the dependencies have finished. */
 function requestWhileWaiting(seen: CancelFacts): StopRequest | undefined {
-  return seen.allowsCleanup && seen.checksStatus ? seen.otherRequest : seen;
+  const isExcludedByStop = seen.trueWithoutStop && seen.value === false;
+  return seen.allowsCleanup && seen.checksStatus && !isExcludedByStop && !seen.isOutOfTime ? seen.otherRequest : seen;
 }
 
 /** Returns the request that applies to a job that has left Waiting. */
@@ -33,9 +36,9 @@ export function requestOnceReady(seen: CancelFacts | undefined): StopRequest | u
 }
 
 export const cancelGuards = {
-  /** A request does not allow cleanup jobs, or `if` has no status function such as `always()`. */
+  /** A request allows no more cleanup, `if` has no status function such as `always()`, or the stop has made `if` false. */
   cannotBeCleanupJob: (_: unknown, seen: Cancel) => requestWhileWaiting(seen) !== undefined,
-  /** A request does not allow cleanup jobs, `if` has no status function, or `if` is no longer true. */
+  /** A request allows no more cleanup, `if` has no status function, or `if` is no longer true. */
   isNotCleanupJob: (_: unknown, seen: Cancel) => requestOnceReady(seen) !== undefined,
 };
 
@@ -55,11 +58,30 @@ export const skipsWaiting = {
   guard: { type: "cannotBeCleanupJob", params: facts<Cancel> },
   target: "Skipped",
   actions: write(withRequest(moves.end, requestWhileWaiting)),
-  description: "The workflow or the matrix began to stop before the job could start. A cleanup job survives a Stop.",
+  description:
+    "The workflow or the matrix began to stop before the job could start. A cleanup job survives a Stop or a timeout.",
   meta: { writer: "controller", reason: moves.jobCancelReasons },
 } as const;
 
-export const skipsQueued = { ...skipsWaiting, ...unlessCleanupJob(moves.end) } as const;
+export const queuedCancelGuards = {
+  /** The job must stop, and it has already made an attempt or its concurrency group has replaced it. */
+  cancelledAfterItsTurn({ context }: { readonly context: { readonly status: moves.JobFields } }, seen: Cancel) {
+    const request = requestOnceReady(seen);
+    return request !== undefined && (moves.attemptsMade(context.status) > 1 || request.reason === "Superseded");
+  },
+};
+
+/** The branches of CANCEL for a queued job. */
+export const endsQueued = [
+  {
+    ...unlessCleanupJob(moves.end),
+    guard: { type: "cancelledAfterItsTurn", params: facts<Cancel> },
+    target: "Cancelled",
+    description: "The job was stopped between two attempts, or a newer member of its concurrency group replaced it.",
+    meta: { writer: "controller", reason: moves.jobCancelReasons },
+  },
+  { ...skipsWaiting, ...unlessCleanupJob(moves.end) },
+] as const;
 
 /**
  * Whether an instance triggers fail-fast. An instance that a Retry has kept does not. Nor does a superseded instance,
@@ -67,28 +89,3 @@ export const skipsQueued = { ...skipsWaiting, ...unlessCleanupJob(moves.end) } a
  */
 export const triggersFailFast = (job: JobStatus, runAttempt = 1): boolean =>
   job.phase === "Failed" && job.reason !== "Superseded" && isBad(job) && (job.opened?.runAttempt ?? 1) === runAttempt;
-
-/** How long a job may clean up after it is asked to end, in milliseconds. GitHub allows the same time. */
-const cleanupMs = 300_000;
-
-/** Returns the cleanup deadline of a job that must end, in milliseconds since the epoch. Returns undefined for any other job. */
-function cleanupDeadline({ phase, stopTime }: JobStatus): number | undefined {
-  const since = phase === "Stopping" ? parseTime(stopTime) : undefined;
-  return since === undefined ? undefined : since + cleanupMs;
-}
-
-interface CleanupFacts {
-  readonly isTerminating: boolean;
-  readonly hasFiles: () => boolean;
-  readonly hasPassed: (deadline: number) => boolean;
-}
-
-/** Determines which steps may run. Cleanup is possible only after a step has started, and only while the job's files exist. */
-export function decideCourse(job: JobStatus, { isTerminating, hasFiles, hasPassed }: CleanupFacts): Course {
-  if (job.phase !== "Stopping") return "continues";
-  const deadline = cleanupDeadline(job);
-  const hasStarted = job.steps?.some(({ phase }) => phase !== "Waiting" && phase !== "Skipped");
-  return deadline !== undefined && !hasPassed(deadline) && !isTerminating && hasStarted && hasFiles()
-    ? "cleans up"
-    : "ends";
-}

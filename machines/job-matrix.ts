@@ -1,7 +1,7 @@
 import { type SnapshotFrom, setup } from "xstate";
 import { type FormerInstance, JobStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
-import { isBad, sumOfJobs } from "./derive.ts";
+import { failsRun, isBad, sumOfJobs } from "./derive.ts";
 import { newJob } from "./job.ts";
 import * as moves from "./job-status.ts";
 import { awaitsNeeds, failsByIf, finished, type JobTurnEvent, needsGuards, skipsByIf } from "./job-turn.ts";
@@ -45,7 +45,7 @@ function firstFailed(
 }
 
 function fail(fields: moves.JobFields, seen: Instances): moves.JobFields {
-  const failed = firstFailed(seen.instances);
+  const failed = firstFailed(seen.instances) ?? seen.instances.find(([, status]) => failsRun(status));
   if (failed === undefined) {
     const message = "the outputs would exceed the size limit of the WorkflowRun's status";
     return moves.close(fields, { reason: "StatusTooLarge", message, now: seen.now });
@@ -77,14 +77,12 @@ export const jobMatrixMachine = setup({
     /** At least one instance has not finished. */
     anInstanceIsUnfinished: (_, { instances }: Instances) =>
       sumOfJobs(instances.map(([, status]) => status)) === "Open",
-    /** The workflow is stopping, an instance was cancelled or skipped, and no instance failed. */
+    /** The workflow is stopping, the stop cancelled or skipped an instance, and no instance failed. */
     stoppedWithoutFailure: (_, { instances, ending }: Instances) =>
-      ending !== undefined &&
-      firstFailed(instances) === undefined &&
-      instances.some(([, { phase }]) => phase === "Cancelled" || phase === "Skipped"),
-    /** An instance failed or was superseded, or the merged outputs are too large. */
+      ending !== undefined && firstFailed(instances) === undefined && instances.some(([, status]) => failsRun(status)),
+    /** An instance failed, was cancelled or was skipped by a stop, or the merged outputs are too large. */
     anInstanceOrOutputFailed: (_, { instances, outputs }: Instances) =>
-      firstFailed(instances) !== undefined || outputs === undefined,
+      instances.some(([, status]) => failsRun(status)) || outputs === undefined,
   },
 }).createMachine({
   id: "job-matrix",

@@ -14,6 +14,7 @@ import {
 import type { TransitionMeta } from "./lib/meta.ts";
 import { hasNamesLeft } from "./step-status.ts";
 import { type ChainEvent, chainGuards, hasFailed, type StepsFinished } from "./work/chain.ts";
+import { cleanupGuards, type SuspensionEvent } from "./work/cleanup.ts";
 
 /**
  * The workflow-run controller sends every event. `now` is milliseconds since the epoch. `continued` is true if
@@ -32,6 +33,7 @@ export type JobEvent =
   /** The steps as their statecharts left them, and the artifacts of the child Runs that succeeded since the last event. */
   | { type: "STEPS"; steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }
   | ChainEvent
+  | SuspensionEvent
   /** Its workspace was lost before any step was claimed. */
   | { type: "EMPTY_WORKSPACE_LOST"; message: string; now: number }
   /** A live read confirmed that the requested workspace does not exist. No step was claimed. */
@@ -39,7 +41,13 @@ export type JobEvent =
   /** An object with another owner has the workspace's name. No step was claimed (otherwise the event is WORKSPACE_LOST). */
   | { type: "NAME_TAKEN"; message: string; now: number }
   /** The API server rejected the workspace, or the workspace's dedicated Pod cannot start. */
-  | { type: "WORKSPACE_REFUSED"; reason: "ChildRefused" | "PodStartFailed"; message: string; now: number }
+  | {
+      type: "WORKSPACE_REFUSED";
+      reason: "ChildRefused" | "PodStartFailed";
+      message: string;
+      continued?: boolean;
+      now: number;
+    }
   /** The job exceeded its timeout. */
   | { type: "TIME_OUT"; message: string; now: number };
 
@@ -72,6 +80,7 @@ export const charts = setup({
   },
   guards: {
     ...chainGuards,
+    ...cleanupGuards,
     ...needsGuards,
     ...queueGuards,
     /** At least 56 started jobs are waiting instead of executing, and the job has no concurrency group that it would block. */
@@ -88,13 +97,13 @@ export const charts = setup({
       !(context.status.steps ?? []).some(isActive) && moves.isCancelReason(context.status.reason),
     /** The run, or a run that called it, is suspended. */
     runIsSuspended: (_, { isSuspended }: { isSuspended: boolean }) => isSuspended,
-    /** A step or an output has failed, and `retry` allows another attempt. */
+    /** A step or an output has failed, `retry` allows another attempt, and nobody rejected or stopped the work. */
     failedWithAttemptsLeft: ({ context }, end: StepsFinished) =>
       hasFailed(context.status, end) && hasAttemptsLeft(context.status, end),
-    /** The next step needs the lost files, and `retry` allows another attempt. */
+    /** The next step needs the lost files, `retry` allows another attempt, and nobody rejected or stopped the work. */
     blockedWithAttemptsLeft: ({ context }, end: moves.RetryFacts) =>
       hasStepToStart(context.status.steps ?? []) && hasAttemptsLeft(context.status, end),
-    /** No step is active, and `retry` allows another attempt. */
+    /** No step is active, `retry` allows another attempt, and nobody rejected or stopped the work. */
     stoppedWithAttemptsLeft: ({ context }, end: moves.RetryFacts) =>
       !(context.status.steps ?? []).some(isActive) && hasAttemptsLeft(context.status, end),
     /** A step has yet to start. */

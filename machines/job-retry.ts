@@ -25,7 +25,7 @@ export function repeat(fields: JobFields, event: Why<Reason> & RetryFacts): JobF
   const policy = { maxAttempts: retry.attempts, backoffMs: retry.backoffMs, reasons: [] };
   const { collision: _collision, artifacts: _artifacts, workflowRunName: _child, batchName: _batch, ...kept } = fields;
   const ended = { attempt: 1, ...withStart(kept, event) };
-  const { startTime: _start, stopTime: _time, attempt, steps, ...rest } = ended;
+  const { startTime: _start, stopTime: _time, pauseTime: _pause, attempt, steps, ...rest } = ended;
   return {
     ...rest,
     attempt: attempt + 1,

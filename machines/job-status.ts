@@ -48,6 +48,8 @@ export interface End extends ChildStart {
   /** The artifacts of the job's Batch. */
   readonly artifacts?: JobFields["artifacts"];
   readonly continued?: boolean;
+  /** Work in the job's child was rejected, stopped or replaced. */
+  readonly noRetry?: boolean;
 }
 
 export interface Why<R extends Reason> extends End {
@@ -80,7 +82,7 @@ export function expand(
 }
 
 /** The facts that determine whether a failed attempt is repeated. */
-export interface RetryFacts {
+export interface RetryFacts extends Pick<End, "noRetry"> {
   /** The job's `retry` setting. */
   readonly retry?: { readonly attempts: number; readonly backoffMs: number };
   /** The job is being asked to stop. */
@@ -181,12 +183,16 @@ export function succeed(fields: JobFields, event: End): JobFields {
   return { ...rest, completionTime: timestamp(event.now), ...written(event) };
 }
 
-function written({ outputs = {}, artifacts }: End): Pick<JobFields, "outputs" | "artifacts"> {
-  return { ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }), ...(artifacts && { artifacts }) };
+function written({ outputs = {}, artifacts, noRetry }: End): Pick<JobFields, "outputs" | "artifacts" | "noRetry"> {
+  return {
+    ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }),
+    ...(artifacts && { artifacts }),
+    ...(noRetry && { noRetry }),
+  };
 }
 
 /** Ends the job without success, and skips the steps that have not started. */
-export function end(fields: JobFields, why: Why<SkipReason>): JobFields {
+export function end({ nextAttemptTime: _, ...fields }: JobFields, why: Why<SkipReason>): JobFields {
   const { steps } = fields;
   return close({ ...fields, ...(steps !== undefined && { steps: skipWaiting(steps, why) }) }, why);
 }
@@ -203,7 +209,7 @@ export function askToEnd(fields: JobFields, why: Why<SkipReason>): JobFields {
 
 /** Finishes stopping the job, and keeps the recorded reason. */
 export function stopped(fields: JobFields, when: End): JobFields {
-  const { stopTime: _time, ...rest } = fields;
+  const { stopTime: _time, pauseTime: _pause, ...rest } = fields;
   const reason = skipReasonOf(rest.reason);
   return end(rest, { reason, message: rest.message ?? "", ...when });
 }

@@ -2,7 +2,8 @@
 
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { type CancelFacts, cancelGuards, skipsWaiting } from "./job-cancel.ts";
+import { wasInterrupted } from "./derive.ts";
+import { type CancelFacts, cancelGuards, queuedCancelGuards, skipsWaiting } from "./job-cancel.ts";
 import * as moves from "./job-status.ts";
 import { write } from "./lib/write.ts";
 import type { CannotStartReason } from "./step-status.ts";
@@ -70,9 +71,10 @@ export function hasFreeSlot({ jobs, instances, isSuspended, isAboutToEnd }: Slot
   );
 }
 
-/** Whether `retry` allows another attempt, and the job has not been asked to stop. */
-export function hasAttemptsLeft(status: moves.JobFields, { retry, isEnding }: moves.RetryFacts): boolean {
-  return retry !== undefined && isEnding !== true && moves.attemptsMade(status) < retry.attempts;
+/** Whether `retry` allows another attempt, and the work was not rejected, stopped or replaced. */
+export function hasAttemptsLeft(status: moves.JobFields, { retry, isEnding, noRetry }: moves.RetryFacts): boolean {
+  if (isEnding || noRetry || wasInterrupted(status)) return false;
+  return retry !== undefined && moves.attemptsMade(status) < retry.attempts;
 }
 
 export const needsGuards = {
@@ -89,6 +91,7 @@ export const needsGuards = {
 };
 
 export const queueGuards = {
+  ...queuedCancelGuards,
   /** A limit on parallel jobs is reached, the run is suspended or about to end, or the next attempt is not due yet. */
   noSlotOrBackingOff: (_: unknown, seen: SlotsSeen) => !hasFreeSlot(seen) || seen.isBackingOff,
 };

@@ -2,7 +2,7 @@ import { emit, type SnapshotFrom, setup } from "xstate";
 import { JobStatus } from "#api/kinds/workflow-run.ts";
 import { clip } from "#api/text.ts";
 import { newJob } from "./job.ts";
-import { skipsQueued, unlessCleanupJob } from "./job-cancel.ts";
+import { endsQueued, unlessCleanupJob } from "./job-cancel.ts";
 import { type InstanceFailedReason, instanceFailedReasons } from "./job-matrix.ts";
 import { repeat } from "./job-retry.ts";
 import * as moves from "./job-status.ts";
@@ -121,7 +121,7 @@ export const jobWorkflowMachine = setup({
     ...childGuards,
     ...needsGuards,
     ...queueGuards,
-    /** `retry` allows another attempt, and the job has not been asked to stop. */
+    /** `retry` allows another attempt, and the work was not rejected, stopped or replaced. */
     hasAttemptsLeft: ({ context }, end: moves.RetryFacts) => hasAttemptsLeft(context.status, end),
     /** The status already reports the missing Runtime. */
     isAlreadyReported: ({ context }) => context.status.reason === "RuntimeNotFound",
@@ -154,7 +154,7 @@ export const jobWorkflowMachine = setup({
       description:
         "The job is ready. It is waiting for a free slot under spec.parallelism, for the Runtime of its Batch, or for the start time of its next attempt.",
       on: {
-        CANCEL: skipsQueued,
+        CANCEL: endsQueued,
         SLOTS_SEEN: awaitsSlot,
         RUNTIME_MISSING: [
           {

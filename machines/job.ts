@@ -1,6 +1,6 @@
 import type { SnapshotFrom } from "xstate";
 import { JobStatus } from "#api/kinds/workflow-run.ts";
-import { skipsQueued, unlessCleanupJob } from "./job-cancel.ts";
+import { endsQueued, unlessCleanupJob } from "./job-cancel.ts";
 import { charts } from "./job-parts.ts";
 import { repeat, repeatStopped } from "./job-retry.ts";
 import * as moves from "./job-status.ts";
@@ -10,6 +10,7 @@ import { flatten } from "./lib/flatten.ts";
 import { stored } from "./lib/persist.ts";
 import { write } from "./lib/write.ts";
 import { followsSteps, withCause } from "./work/chain.ts";
+import { pausesCleanup } from "./work/cleanup.ts";
 import { failsToStart } from "./work/turn.ts";
 
 export type { JobEffect, JobEvent } from "./job-parts.ts";
@@ -57,7 +58,7 @@ export const jobMachine = charts.createMachine({
       description:
         "The job is ready. It is waiting for a free slot under spec.parallelism, or for the start time of its next attempt. Its workspace exists or is being created.",
       on: {
-        CANCEL: skipsQueued,
+        CANCEL: endsQueued,
         ...whileQueued,
         SLOTS_SEEN: awaitsSlot,
         DUE: {
@@ -194,6 +195,7 @@ export const jobMachine = charts.createMachine({
             },
           },
         ],
+        SUSPENSION_SEEN: pausesCleanup<moves.JobFields>(),
       },
     },
     ...flatten({

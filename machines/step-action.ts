@@ -3,7 +3,7 @@ import { jsonEqual } from "#api/json.ts";
 import { StepStatus } from "#api/kinds/workflow-run.ts";
 import { timestamp } from "#api/time.ts";
 import { isActive } from "./derive.ts";
-import { type OutputsFailedReason, skipWaiting } from "./job-status.ts";
+import { skipWaiting } from "./job-status.ts";
 import { flatten } from "./lib/flatten.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
 import { stored } from "./lib/persist.ts";
@@ -12,6 +12,7 @@ import { write } from "./lib/write.ts";
 import { newStep } from "./step.ts";
 import * as moves from "./step-status.ts";
 import { type ChainEvent, chainGuards, followsSteps } from "./work/chain.ts";
+import { cleanupGuards, pausesCleanup, type SuspensionEvent } from "./work/cleanup.ts";
 import { awaitsTurn, finished, type RetryEvent, type TurnEvent, turnGuards } from "./work/step-turn.ts";
 
 /** The status of a step of an Action, as computed by its own statechart. */
@@ -26,8 +27,9 @@ export type StepActionEvent =
   /** The steps of the Action, as computed by their statecharts. */
   | { type: "STEPS"; steps: readonly ActionStepStatus[] }
   | ChainEvent
+  | SuspensionEvent
   /** The step exceeded its timeout. */
-  | { type: "TIME_OUT"; message: string; outputs?: Record<string, string>; continued?: boolean; now: number }
+  | { type: "TIME_OUT"; message: string; now: number }
   /** The step must stop. */
   | { type: "CANCEL" };
 
@@ -37,15 +39,6 @@ export interface StepActionContext {
 }
 
 const stepsOf = (fields: moves.StepFields): StepStatus[] => fields.steps ?? [];
-
-/** Ends the step. The Action's remaining steps never start. */
-function end(
-  fields: moves.StepFields,
-  why: moves.RunEnd & { reason: moves.SkipReason | OutputsFailedReason; message: string; continued?: boolean },
-): moves.StepFields {
-  const reason = why.reason === "OutputsTooLarge" ? "StepFailed" : why.reason;
-  return moves.fail({ ...fields, steps: skipWaiting(stepsOf(fields), { ...why, reason }) }, why);
-}
 
 /** Lists the steps of the Action. */
 function start(fields: moves.StepFields, event: { steps: readonly string[]; now: number }): moves.StepFields {
@@ -57,14 +50,16 @@ function setSteps(fields: moves.StepFields, { steps }: { steps: readonly ActionS
   return { ...fields, steps: [...steps] };
 }
 
-/** Records a timeout while a step is still active. */
-function runOut(fields: moves.StepFields, { message }: { message: string }): moves.StepFields {
-  return { ...fields, reason: "Timeout", message: clip(message) };
+/** Records the timeout, and starts the time for cleanup. */
+function timeOut(fields: moves.StepFields, { message, now }: { message: string; now: number }): moves.StepFields {
+  return { ...fields, reason: "Timeout", message: clip(message), stopTime: timestamp(now) };
 }
 
-/** Ends a step that timed out. */
-function endRunOut(fields: moves.StepFields, when: moves.RunEnd & { continued?: boolean }): moves.StepFields {
-  return end(fields, { ...when, reason: "Timeout", message: fields.message ?? "" });
+/** Ends a step that timed out. The Action's remaining steps never start. */
+function failTimedOut(fields: moves.StepFields, when: moves.RunEnd & { continued?: boolean }): moves.StepFields {
+  const { stopTime: _time, pauseTime: _pause, ...rest } = fields;
+  const why = { ...when, reason: "Timeout", message: fields.message ?? "" } as const;
+  return moves.fail({ ...rest, steps: skipWaiting(stepsOf(fields), why) }, why);
 }
 
 /** Ends a step that the workflow cancelled. */
@@ -88,6 +83,7 @@ export const stepActionMachine = setup({
   },
   guards: {
     ...chainGuards,
+    ...cleanupGuards,
     ...turnGuards,
     /** A step differs from the stored status. */
     stepsChanged: ({ context }, { steps }: { steps: readonly ActionStepStatus[] }) =>
@@ -128,21 +124,13 @@ export const stepActionMachine = setup({
           description: "The workflow is stopping. The Action's running step is asked to stop.",
           meta: { writer: "controller" },
         },
-        TIME_OUT: [
-          {
-            guard: "aStepIsActive",
-            target: "Stopping",
-            actions: write(runOut),
-            description: "The step exceeded its timeout. The Action's running step is asked to stop.",
-            meta: { writer: "controller", reason: "Timeout" },
-          },
-          {
-            target: "Failed",
-            actions: write(end, { reason: "Timeout" }),
-            description: "The step exceeded its timeout, and none of the Action's steps is running.",
-            meta: { writer: "controller", reason: "Timeout" },
-          },
-        ],
+        TIME_OUT: {
+          target: "Stopping",
+          actions: write(timeOut),
+          description:
+            "The step exceeded its timeout. The Action's running step is asked to stop, and its cleanup steps can run.",
+          meta: { writer: "controller", reason: "Timeout" },
+        },
         WORKSPACE_LOST: chain.WORKSPACE_LOST,
       },
     },
@@ -160,8 +148,8 @@ export const stepActionMachine = setup({
           {
             guard: "timedOut",
             target: "Failed",
-            actions: write(endRunOut),
-            description: "The step timed out, and none of the Action's steps is still running.",
+            actions: write(failTimedOut),
+            description: "The step timed out, and no running or cleanup steps remain.",
             meta: { writer: "controller", reason: "Timeout" },
           },
           {
@@ -172,6 +160,7 @@ export const stepActionMachine = setup({
             meta: { writer: "controller", reason: "Cancelled" },
           },
         ],
+        SUSPENSION_SEEN: pausesCleanup<moves.StepFields>(),
       },
     },
     ...flatten({

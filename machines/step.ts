@@ -33,7 +33,7 @@ export type StepEvent =
   | AbsenceEvent<{ runName: string }>
   /** The Run was never claimed, and its workspace was replaced. `runName` is the name of the replacement Run. */
   | { type: "EMPTY_WORKSPACE_LOST"; runName: string; message: string; now: number }
-  /** The files of earlier steps were lost before the Run was claimed. */
+  /** The job's files were lost while the Run was waiting for its first or next attempt. */
   | { type: "WORKSPACE_LOST"; message: string; now: number }
   /** The Run has no `spec.termination`. */
   | { type: "TERMINATION_MISSING" }
@@ -148,7 +148,7 @@ export const stepMachine = setup({
         WORKSPACE_LOST: {
           target: "Failed",
           actions: write(moves.fail, { reason: "WorkspaceLost" }),
-          description: "The files of earlier steps were lost before the Run could start.",
+          description: "The job's files were lost before the Run's first or next attempt could start.",
           meta: { writer: "controller", reason: "WorkspaceLost" },
         },
         EMPTY_WORKSPACE_LOST: [

@@ -33,7 +33,7 @@ export type WorkflowRunEvent =
   /** The run's membership in its concurrency group was cancelled. */
   | { type: "SUPERSEDED"; message: string; now: number }
   /** The run exceeded spec.timeout. */
-  | { type: "TIME_OUT"; message: string; outputs?: Record<string, string>; now: number }
+  | { type: "TIME_OUT"; message: string; now: number }
   /** A stop was requested, and cleanup jobs can still run. `bySpec` is true if the request came from spec.shutdown. */
   | { type: "STOP"; message: string; bySpec?: true; now: number }
   /** Immediate termination was requested. */
@@ -54,6 +54,7 @@ export type WorkflowRunEvent =
       type: "RETRY";
       jobs: Record<string, JobStatus>;
       inputs?: Record<string, unknown>;
+      displayName?: string;
       trigger?: Trigger;
       suspend?: boolean;
       shutdown?: moves.Shutdown;

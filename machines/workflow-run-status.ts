@@ -16,7 +16,7 @@ import { parseTime, timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { jobResultsOf, waitOf } from "#api/workflow-summary.ts";
 import { addToActionHistory } from "./action-history.ts";
-import { isBad, progressOf } from "./derive.ts";
+import { failsRun, isBad, progressOf } from "./derive.ts";
 import { jobMachine, jobStatus, newJob, restoreJob } from "./job.ts";
 import { type CancelReason, cancelReasons } from "./job-status.ts";
 import { step } from "./lib/settle.ts";
@@ -120,11 +120,19 @@ export function whyBad(
 }
 
 /** Starts stopping the run, and records the reason. */
-export function stop(
+function stop(
   fields: WorkflowRunFields,
   { reason, message }: { reason: CancelReason; message: string },
 ): WorkflowRunFields {
   return { ...fields, reason, message: clip(message) };
+}
+
+/** Starts stopping a run that has timed out, and starts the time for its cleanup jobs. */
+export function timeOut(
+  fields: WorkflowRunFields,
+  { message, now }: { message: string; now: number },
+): WorkflowRunFields {
+  return { ...stop(fields, { reason: "TimedOut", message }), stopTime: timestamp(now) };
 }
 
 /** The reason that a run reports for each kind of shutdown. */
@@ -177,6 +185,7 @@ export function retry(
   again: {
     jobs: Jobs;
     inputs?: Record<string, unknown>;
+    displayName?: string;
     trigger?: Trigger;
     suspend?: boolean;
     shutdown?: Shutdown;
@@ -187,10 +196,11 @@ export function retry(
   const { shutdown: _shutdown, suspended: _suspended, conditions, observedSpecShutdown: _spec, ...rest } = left;
   const gone = new Set(["Succeeded", "Finished", "Suspended"]);
   const kept = conditions?.filter(({ type }) => !gone.has(type)) ?? [];
-  const { jobs, inputs, trigger, suspend, shutdown, now } = again;
+  const { jobs, inputs, displayName, trigger, suspend, shutdown, now } = again;
   return summarized({
     ...rest,
     ...(inputs !== undefined && { inputs }),
+    ...(displayName !== undefined && { displayName: clip(displayName, 256) }),
     ...(trigger && { trigger }),
     attempt: (fields.attempt ?? 1) + 1,
     startTime: timestamp(now),
@@ -276,7 +286,7 @@ function set(fields: WorkflowRunFields, condition: ConditionState, now: number):
 }
 
 function ended(
-  { concurrency: _, waiting: _waiting, ...fields }: WorkflowRunFields,
+  { concurrency: _, waiting: _waiting, stopTime: _time, ...fields }: WorkflowRunFields,
   succeeded: Condition["status"],
   why: Why,
 ): WorkflowRunFields {
@@ -299,9 +309,10 @@ function reasonOf(job: string | undefined): Reason {
 
 function firstBad(jobs: Readonly<Jobs>): [string, JobStatus] | undefined {
   const when = (job: JobStatus) => parseTime(job.completionTime) ?? Number.POSITIVE_INFINITY;
-  return Object.entries(jobs)
-    .filter(([, job]) => isBad(job))
-    .sort(([idA, a], [idB, b]) => when(a) - when(b) || (idA < idB ? -1 : 1))[0];
+  const all = Object.entries(jobs).filter(([, job]) => failsRun(job));
+  // A skipped job is a consequence, unless a Retry has fixed its cause.
+  const causes = all.filter(([, job]) => isBad(job));
+  return (causes.length > 0 ? causes : all).sort(([idA, a], [idB, b]) => when(a) - when(b) || (idA < idB ? -1 : 1))[0];
 }
 
 /** Skips the jobs that have not started, using their own statechart. */

@@ -1,7 +1,7 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { hasCleanupJobs, isActive, sumOfJobs } from "./derive.ts";
+import { hasCleanupJobs, hasUnlimitedCleanup, isActive, sumOfJobs } from "./derive.ts";
 import { cancelReasons, outputsFailedReasons } from "./job-status.ts";
 import { flatten } from "./lib/flatten.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
@@ -9,13 +9,7 @@ import { stored } from "./lib/persist.ts";
 import { write } from "./lib/write.ts";
 import { cannotStartReasons } from "./step-status.ts";
 import type { WorkflowRunEffect, WorkflowRunEvent } from "./workflow-run-events.ts";
-import {
-  endsCleanup,
-  failWithParent,
-  inheritedReason,
-  type ParentEnding,
-  stopWithParent,
-} from "./workflow-run-parent.ts";
+import { endsCleanup, inheritedReason, type ParentEnding, stopWithParent } from "./workflow-run-parent.ts";
 import * as moves from "./workflow-run-status.ts";
 
 export type { WorkflowRunEffect, WorkflowRunEvent };
@@ -42,9 +36,9 @@ const charts = setup({
   guards: {
     /** A job differs from the stored status. */
     jobsChanged: ({ context }, members: moves.Members) => moves.jobsChanged(context.status, members),
-    /** Every job has ended, and none was cancelled or failed without continue-on-error. */
+    /** Every job has ended, and none was cancelled, was skipped by a stop, or failed without continue-on-error. */
     everyJobSucceeded: ({ context }) => sumOfJobs(Object.values(context.status.jobs ?? {})) === "Succeeded",
-    /** Every job has ended, and at least one was cancelled or failed without continue-on-error. */
+    /** Every job has ended, and at least one was cancelled, was skipped by a stop, or failed without continue-on-error. */
     aJobFailed: ({ context }) => sumOfJobs(Object.values(context.status.jobs ?? {})) === "Failed",
     /** A job is running, waiting at a gate, or stopping. */
     aJobIsActive: ({ context }) => Object.values(context.status.jobs ?? {}).some(isActive),
@@ -60,12 +54,12 @@ const charts = setup({
     specSuspended: ({ context }) => context.status.observedSpecSuspend === true,
     /** Neither Stop nor Terminate was requested in this attempt. */
     noShutdownRequested: ({ context }) => context.status.shutdown === undefined,
-    /** The run was stopped, and its cleanup jobs were not asked to stop. */
-    hasCleanupJobs: ({ context }) => hasCleanupJobs(context.status),
+    /** The run was stopped, and it has cleanup jobs or is waiting for a called Workflow. */
+    hasUnlimitedCleanup: ({ context }) => hasUnlimitedCleanup(context.status),
     /** Terminate was not requested in this attempt. */
     notTerminated: ({ context }) => context.status.shutdown !== "Terminate",
-    /** The calling job is stopping, and the parent was not terminated and did not time out. */
-    parentAllowsCleanup: (_, event: ParentEnding) => inheritedReason(event) === "Stopped",
+    /** The calling job is stopping, and the parent was not terminated. */
+    parentAllowsCleanup: (_, event: ParentEnding) => inheritedReason(event) !== "Terminated",
     /** The parent was terminated or no longer waits, or the parent timed out while this run has cleanup jobs. */
     parentEndsCleanup: ({ context }, event: ParentEnding) => endsCleanup(context.status, event),
     /** spec.suspend was not true when it was last applied, and the controller honors changes after the start. */
@@ -257,39 +251,29 @@ const chart = charts.createStateConfig({
                 target: "Stopping",
                 actions: write(stopWithParent),
                 description: "The run is stopped with its calling job. Cleanup jobs can still run.",
-                meta: { writer: "controller", reason: "Stopped" },
+                meta: { writer: "controller", reason: ["Stopped", "TimedOut"] },
               },
               {
                 guard: "aJobIsActive",
                 target: "Stopping",
                 actions: write(stopWithParent),
-                description:
-                  "The parent timed out, was terminated, or no longer waits. Running jobs are asked to stop.",
-                meta: { writer: "controller", reason: ["TimedOut", "Terminated"] },
+                description: "The parent was terminated or no longer waits. Running jobs are asked to stop.",
+                meta: { writer: "controller", reason: "Terminated" },
               },
               {
                 target: "Failed",
-                actions: write(failWithParent),
-                description: "The parent timed out, was terminated, or no longer waits, and no job is running.",
-                meta: { writer: "controller", reason: ["TimedOut", "Terminated"] },
+                actions: write(moves.shutDownNow, { shutdown: "Terminate" }),
+                description: "The parent was terminated or no longer waits, and no job is running.",
+                meta: { writer: "controller", reason: "Terminated" },
               },
             ],
-            TIME_OUT: [
-              {
-                guard: "aJobIsActive",
-                target: "Stopping",
-                actions: write(moves.stop, { reason: "TimedOut" }),
-                description:
-                  "The run exceeded spec.timeout. Running jobs are asked to stop, and the other jobs are skipped.",
-                meta: { writer: "controller", reason: "TimedOut" },
-              },
-              {
-                target: "Failed",
-                actions: write(moves.fail, { reason: "TimedOut" }),
-                description: "The run exceeded spec.timeout, and no job is running.",
-                meta: { writer: "controller", reason: "TimedOut" },
-              },
-            ],
+            TIME_OUT: {
+              target: "Stopping",
+              actions: write(moves.timeOut),
+              description:
+                "The run exceeded spec.timeout. Running jobs are asked to stop, cleanup jobs get five minutes, and the other jobs are skipped.",
+              meta: { writer: "controller", reason: "TimedOut" },
+            },
             STOP: {
               target: "Stopping",
               actions: write(moves.shutDown, { shutdown: "Stop" }),
@@ -351,13 +335,14 @@ const chart = charts.createStateConfig({
             PARENT_ENDING: {
               guard: { type: "parentEndsCleanup", params: ({ event }) => event },
               actions: write(stopWithParent),
-              description: "The run cleans up no longer than its parent does.",
+              description: "The parent's timeout limits the run's cleanup, and the parent's termination ends it.",
               meta: { writer: "controller", reason: ["TimedOut", "Terminated"] },
             },
             TIME_OUT: {
-              guard: "hasCleanupJobs",
-              actions: write(moves.stop, { reason: "TimedOut" }),
-              description: "The run was stopped, and its cleanup jobs exceeded spec.timeout. They are asked to stop.",
+              guard: "hasUnlimitedCleanup",
+              actions: write(moves.timeOut),
+              description:
+                "The run was stopped, and its cleanup jobs exceeded spec.timeout. They get five more minutes.",
               meta: { writer: "controller", reason: "TimedOut" },
             },
             STOP: {

@@ -265,7 +265,7 @@ test("a timed-out run ends once its jobs have ended", () => {
   const { status } = moveRun(stopping, { type: "JOBS", jobs: ended }, { type: "JOBS_ENDED", now });
   expect(status).toMatchObject({ phase: "Failed", reason: "TimedOut", progress: "2/2" });
   expect(status.jobs?.deploy).toMatchObject({ phase: "Skipped", reason: "TimedOut" });
-  expect(moveRun(started, out).status).toMatchObject({ phase: "Failed", reason: "TimedOut", progress: "2/2" });
+  expect(moveRun(started, out).status).toMatchObject({ phase: "Stopping", reason: "TimedOut", progress: "0/2" });
 });
 
 test("a run reports what it waits for, and clears the report when it ends", () => {

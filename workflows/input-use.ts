@@ -29,12 +29,17 @@ export function matrixUsesInputs({ strategy }: JobPlan, names: ReadonlySet<strin
   return strategy?.matrix.kind === "dynamic" && anyUses(inValue(strategy.matrix.value), names);
 }
 
-function anyUses(expressions: readonly Expression[], names: ReadonlySet<string>): boolean {
+/** Whether a job uses one of these members of the `strategy` context. */
+export const usesStrategy = (job: JobPlan, names: readonly string[]): boolean =>
+  anyUses(inJob(job), new Set(names), "strategy");
+
+function anyUses(expressions: readonly Expression[], names: ReadonlySet<string>, of = "inputs"): boolean {
+  if (names.size === 0) return false;
   const wanted = new Set([...names].map((name) => name.toLowerCase()));
   return expressions.some(({ references }) =>
     // A reference without a name means all inputs, or an input with a computed name.
     [...references.values()].some(
-      ({ path: [context, name] }) => context === "inputs" && (name === undefined || wanted.has(name.toLowerCase())),
+      ({ path: [context, name] }) => context === of && (name === undefined || wanted.has(name.toLowerCase())),
     ),
   );
 }
@@ -52,9 +57,10 @@ function inJob(job: JobPlan): Expression[] {
 }
 
 /** An Action sees only the values that `with` passes. */
-function inStep({ if: condition, env, continueOnError, work }: StepPlan): Expression[] {
+function inStep({ if: condition, env, continueOnError, artifacts, work }: StepPlan): Expression[] {
   const own = [...inCondition(condition), ...inEnv(env), ...inFlag(continueOnError)];
-  return [...own, ...stepKind(work).templates(work).flatMap(inTemplate)];
+  const templates = [...artifacts.map(({ name }) => name), ...stepKind(work).templates(work)];
+  return [...own, ...templates.flatMap(inTemplate)];
 }
 
 const inTemplate = (template: Template | undefined): readonly Expression[] => template?.expressions ?? [];

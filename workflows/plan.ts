@@ -157,6 +157,8 @@ export interface WorkflowWork {
   /** Name of the Workflow. */
   readonly workflow: string;
   readonly with: ReadonlyMap<string, Template>;
+  /** Set if the Workflow contains a gate, at any depth. */
+  readonly hasGate?: true;
   /** The inputs that the Workflow declares. Only set for a GitHub job. */
   readonly inputs?: ReadonlyMap<string, InputPlan>;
 }
@@ -313,6 +315,9 @@ export const scriptOf = ({ work }: Pick<StepPlan, "work">): ScriptWork => (work.
 
 /** Returns a job's steps. A job that calls a Workflow has none. */
 export const stepsOf = (job: Pick<JobPlan, "work">): readonly StepPlan[] => chainOf(job)?.steps ?? [];
+
+/** Whether a job contains a gate, in its steps or in the Workflow that it calls. */
+export const hasGate = (job: Pick<JobPlan, "work">): boolean => callOf(job)?.hasGate ?? stepsOf(job).some(gateOf);
 
 /** Returns a job's `runs-on` as written, which is the Runtime's name unless it contains an expression. */
 export const runsOnOf = (job: Pick<JobPlan, "work">): string => chainOf(job)?.runsOn.text ?? "";

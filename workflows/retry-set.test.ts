@@ -28,6 +28,7 @@ const used: Record<string, string> = {
   "its outputs": job("outputs: {o: '${{ inputs.x }}'},"),
   "continue-on-error": job("continue-on-error: '${{ inputs.x }}',"),
   "runs-on": "{runs-on: '${{ inputs.x }}', steps: [{name: s, run: 'true'}]}",
+  "the runs-on of a container": "{runs-on: '${{ inputs.x }}', container: debian, steps: [{name: s, run: 'true'}]}",
   "a script": job("", "run: 'echo ${{ inputs.x }}'"),
   "a computed name": job("", "run: 'echo ${{ inputs[inputs.y] }}'"),
   "all inputs together": job("", "run: 'echo ${{ toJSON(inputs) }}'"),
@@ -48,10 +49,11 @@ const unused: Record<string, string> = {
 const succeeded: JobStatus = { phase: "Succeeded", attempt: 1 };
 const failed: JobStatus = { phase: "Failed", attempt: 1, reason: "StepFailed" };
 const values = { inputs: { x: "2" }, run: {} };
+const unchanged = { changed: new Set<string>(), values };
 const override = { changed: new Set(["x"]), values };
 
 function again(text: string, jobs: Record<string, JobStatus>) {
-  const chosen = retrySet(plan(text), jobs, { restartSuccessful: false, override });
+  const chosen = retrySet(plan(text), jobs, { restartSuccessful: false, ...override });
   return chosen.ok ? Object.fromEntries(chosen.set) : chosen.message;
 }
 
@@ -62,7 +64,7 @@ test("a job that its if skipped stays skipped, and a job whose needs failed runs
     b: { phase: "Skipped", reason: "NeedsNotSucceeded" },
     c: { phase: "Skipped", reason: "ConditionNotMet" },
   };
-  const chosen = retrySet(plan(text), jobs, { restartSuccessful: false });
+  const chosen = retrySet(plan(text), jobs, { restartSuccessful: false, ...unchanged });
   expect(chosen.ok && [...chosen.set.keys()]).toEqual(["a", "b"]);
 });
 
@@ -77,7 +79,7 @@ test.each([
   if (!parsed.ok) throw new Error(parsed.message);
   const three = plan(`{jobs: {bad: ${job("")}, good: ${job("")}, other: ${job("")}}}`);
   const jobs = { bad: failed, good: succeeded, other: failed };
-  const chosen = retrySet(three, jobs, { selector: parsed.selector, restartSuccessful });
+  const chosen = retrySet(three, jobs, { selector: parsed.selector, restartSuccessful, ...unchanged });
   expect(chosen.ok && [...chosen.set.keys()]).toEqual(meant);
 });
 
@@ -172,7 +174,7 @@ test.each([
     "m.0": { ...instance(1, first), artifacts: artifact(uid) },
     "m.1": instance(2, second),
   };
-  const chosen = retrySet(taking, jobs, { restartSuccessful: false });
+  const chosen = retrySet(taking, jobs, { restartSuccessful: false, ...unchanged });
   if (!chosen.ok) throw new Error(chosen.message);
   const missing = missingArtifact(taking, jobs, chosen.set, new Set(["one"]));
   if (want === undefined) expect(missing).toBeUndefined();

@@ -3,10 +3,13 @@
 import { jsonEqual } from "#api/json.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { matrixUsesInputs, usesInputs } from "./input-use.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { failsRun } from "#machines/derive.ts";
+import { matrixUsesInputs, usesInputs, usesStrategy } from "./input-use.ts";
 import { instanceKey, instancesOf } from "./matrix.ts";
 import { matchesNode, type NodeFieldSelector } from "./node-field-selector.ts";
-import { type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
+import { hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
+import { joinsEveryRetry } from "./retry-conditions.ts";
 import { stepKind } from "./steps/kinds.ts";
 import { headValues, memberOf } from "./values.ts";
 
@@ -16,12 +19,10 @@ export interface RetryChoice {
   readonly selector?: NodeFieldSelector;
   /** Whether the selector also matches successful jobs. */
   readonly restartSuccessful: boolean;
-  /** New values for some inputs. */
-  readonly override?: {
-    readonly changed: ReadonlySet<string>;
-    /** The values that expressions see in the new attempt. */
-    readonly values: RunValues;
-  };
+  /** The names of the inputs that get a different value. */
+  readonly changed: ReadonlySet<string>;
+  /** The values that expressions see in the new attempt. */
+  readonly values: RunValues;
 }
 
 /** An instance of a matrix in the new attempt. */
@@ -43,8 +44,8 @@ export type RetrySet =
 
 /**
  * Returns the jobs to rerun, by ID and in graph order. These are the jobs that match the selector and did not succeed
- * or never ran, jobs that use a changed input, cleanup jobs, and all jobs that depend on any of them, because they may
- * have used their results. A matrix instance is identified by its values. If only the matrix of a job uses a changed
+ * or never ran, jobs that use a changed input, the gates before those jobs, cleanup jobs, and all jobs that depend on any
+ * of them. A matrix instance is identified by its values. If only the matrix of a job uses a changed
  * input, the instances that remain in the matrix are kept.
  */
 export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): RetrySet {
@@ -55,12 +56,28 @@ export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): R
     if (typeof rerun === "object" && "error" in rerun) wrong.set(id, rerun.error);
     else if (rerun !== undefined) set.set(id, rerun);
   }
-  if (set.size > 0) for (const [id, job] of plan.jobs) if (job.if?.asksStatus === true) set.set(id, "all");
+  for (const id of outdatedApprovals(plan, jobs, choice.changed)) set.set(id, "all");
+  if (set.size > 0)
+    for (const [id, job] of plan.jobs) if (joinsEveryRetry(job, jobs, choice.values)) set.set(id, "all");
   // Every job comes after those that it needs.
   for (const [id, job] of plan.jobs) if (dependsOnRerun(job, set)) set.set(id, "all");
   const error = [...wrong].find(([id]) => set.get(id) !== "all");
   if (error !== undefined) return { ok: false, message: error[1] };
   return { ok: true, set: new Map(plan.order.flatMap((id) => entryOf(set, id))) };
+}
+
+/** Returns the jobs whose gates come before a job that the changed inputs affect, directly or through its dependencies. */
+function outdatedApprovals(plan: WorkflowPlan, jobs: Jobs, changed: ReadonlySet<string>): string[] {
+  const all = [...plan.jobs.values()];
+  const users = all.filter((job) => usesInputs(plan, job, changed) || matrixUsesInputs(job, changed));
+  // A gate in a matrix approves one instance, so a change to that matrix alone leaves the approval valid.
+  const guards = (gate: string, { id, ancestors }: JobPlan) =>
+    ancestors.includes(gate) &&
+    users.some((user) => user.id !== gate && (user.id === id || ancestors.includes(user.id)));
+  return all
+    .filter((job) => hasGate(job) && memberOf(jobs, job.id)?.phase !== "Skipped")
+    .map(({ id }) => id)
+    .filter((gate) => all.some((job) => guards(gate, job)));
 }
 
 function entryOf(set: ReadonlyMap<string, Rerun>, id: string): [string, Rerun][] {
@@ -85,38 +102,45 @@ function chosenOf(
   jobs: Jobs,
   choice: RetryChoice,
 ): Rerun | { readonly error: string } | undefined {
-  const { override } = choice;
-  if (override !== undefined && usesInputs(plan, job, override.changed)) return "all";
-  const hasOther = override !== undefined && matrixUsesInputs(job, override.changed);
+  if (usesInputs(plan, job, choice.changed)) return "all";
+  const hasOther = matrixUsesInputs(job, choice.changed);
   const keys = instanceKeys(jobs, job.id);
   if (keys.length === 0) {
-    return hasOther || isChosen(job, job.id, memberOf(jobs, job.id), choice) ? "all" : undefined;
+    return hasOther || isChosen(job, job.id, jobs, choice) ? "all" : undefined;
   }
-  const isAgain = (key: string) => isChosen(job, key, memberOf(jobs, key), choice);
+  const isAgain = (key: string) => isChosen(job, key, jobs, choice);
   const matrixOf = (key: string): Placed["values"] => ({ ...(memberOf(jobs, key)?.matrix as object | undefined) });
   if (job.strategy === undefined || !hasOther) {
     const placed = keys.map((key) => ({ values: matrixOf(key), from: key, runs: isAgain(key) }));
     return placed.some(({ runs }) => runs) ? placed : undefined;
   }
-  const known = instancesOf(job.id, job.strategy.matrix, headValues(job, jobs, override.values));
+  const known = instancesOf(job.id, job.strategy.matrix, headValues(job, jobs, choice.values));
   if (!known.ok) {
     const fieldPath = ["strategy", "matrix", ...known.path].join(".");
     return { error: `${fieldPath} of job "${job.id}": ${known.message}; ${known.advice}` };
   }
   const left = new Set(keys);
-  const placed = known.instances.map(({ values }): Placed => {
+  const seesOtherTotal = known.instances.length !== keys.length && usesStrategy(job, ["job-total", "max-parallel"]);
+  const seesIndex = usesStrategy(job, ["job-index"]);
+  const placed = known.instances.map(({ key: to, values }): Placed => {
     const from = [...left].find((key) => jsonEqual(matrixOf(key), values));
     if (from === undefined) return { values, runs: true };
     left.delete(from);
-    return { values, from, runs: isAgain(from) };
+    return { values, from, runs: isAgain(from) || seesOtherTotal || (seesIndex && from !== to) };
   });
   const isSame = left.size === 0 && placed.every(({ from, runs }, index) => from === keys[index] && !runs);
   return isSame ? undefined : placed;
 }
 
-function isChosen(job: JobPlan, id: string, status: JobStatus | undefined, choice: RetryChoice): boolean {
+function isChosen(job: JobPlan, id: string, jobs: Jobs, choice: RetryChoice): boolean {
   const { selector, restartSuccessful } = choice;
-  if (selector === undefined) return isOpen(status);
+  const status = memberOf(jobs, id);
+  // A job that was skipped only because a condition excluded one of its dependencies has nothing left to do.
+  const isOpen =
+    status?.reason === "NeedsNotSucceeded"
+      ? job.ancestors.some((ancestor) => hasWorkLeft(memberOf(jobs, ancestor)))
+      : hasWorkLeft(status);
+  if (selector === undefined) return isOpen;
   const phase = status?.phase ?? "Waiting";
   const base = { job: job.id, phase };
   const nodes = [
@@ -127,22 +151,11 @@ function isChosen(job: JobPlan, id: string, status: JobStatus | undefined, choic
       return { ...base, name: `${id}/${name}`, step: name, displayName: name, phase: stepPhase, type };
     }),
   ];
-  return (isOpen(status) || restartSuccessful) && nodes.some((node) => matchesNode(selector, node));
+  return (isOpen || restartSuccessful) && nodes.some((node) => matchesNode(selector, node));
 }
 
-/** Reports whether a job has unfinished work, because it failed, was ended, or never started. */
-function isOpen(status: JobStatus | undefined): boolean {
-  switch (status?.phase) {
-    case "Succeeded":
-      return false;
-    case "Failed":
-      return status.continued !== true;
-    case "Skipped":
-      return status.reason !== "ConditionNotMet" && status.reason !== "LeftOut";
-    default:
-      return true;
-  }
-}
+const hasWorkLeft = (status: JobStatus | undefined): boolean =>
+  status === undefined || !hasEnded(status.phase) || failsRun(status);
 
 /**
  * Finds an artifact that a rerun job needs from a kept job and that no longer exists. Returns undefined if none is missing. In a

@@ -2,6 +2,7 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import { hasEnded } from "#api/workflow-phases.ts";
 import { whyBad } from "#machines/workflow-run-status.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
+import type { Progress } from "./expressions/functions.ts";
 import type { JobPlan, RunValues, StrategyPlan, WorkflowPlan } from "./plan.ts";
 import { originalUidOf } from "./restored-run.ts";
 
@@ -32,6 +33,19 @@ export function outcomeOf({ phase }: Pick<JobStatus | StepStatus, "phase">): Res
  */
 export function resultOf(member: Pick<JobStatus | StepStatus, "phase" | "continued">): Result | undefined {
   return member.phase === "Failed" && member.continued === true ? "success" : outcomeOf(member);
+}
+
+/** Summarizes the outcomes of a job's direct and indirect dependencies, as GitHub does. */
+export function progressOfNeeds({ ancestors }: JobPlan, jobs: Jobs, isEnding: boolean): Progress {
+  const results = ancestors.map((id) => {
+    const status = memberOf(jobs, id);
+    return status && resultOf(status);
+  });
+  return {
+    success: results.every((result) => result === "success") && !isEnding,
+    failure: results.includes("failure"),
+    cancelled: isEnding,
+  };
 }
 
 /** @param inputs from `inputValues` */

@@ -117,6 +117,15 @@ const verifiedUser = (what: string) =>
     }),
   );
 
+const cleanupTimes = (event: string) => ({
+  stopTime: Type.Optional(
+    Time(
+      `Time at which ${event}, plus the duration of later suspensions. Cleanup steps have five minutes from this time.`,
+    ),
+  ),
+  pauseTime: Type.Optional(Time("Time since which a suspension has paused the time for cleanup.")),
+});
+
 const nestedStep = {
   name: Type.String({ description: "Name of the step.", maxLength: 63 }),
   phase: Enum(stepPhases, { description: "Current phase of the step." }),
@@ -140,6 +149,7 @@ const nestedStep = {
 
 export const StepStatus = Type.Object({
   ...nestedStep,
+  ...cleanupTimes("a step that uses an Action timed out"),
   title: Type.Optional(
     Type.String({
       description: "Title of a GitHub step with its expressions evaluated. Not set if the title has no expressions.",
@@ -251,11 +261,15 @@ export const JobStatus = Type.Object({
     }),
   ),
   startTime: Type.Optional(Time("Time at which the job started.")),
-  stopTime: Type.Optional(
-    Time("Time at which the job was asked to stop. Cleanup steps have five minutes from this time."),
-  ),
+  ...cleanupTimes("the job was asked to stop"),
   completionTime: Type.Optional(Time("Time at which the job finished.")),
   continued: continued("job", "run"),
+  noRetry: Type.Optional(
+    Type.Boolean({
+      description:
+        "True if work in the job's child WorkflowRun or Batch was rejected, stopped or replaced. No `retry` setting repeats such a job or its callers.",
+    }),
+  ),
   outputs: Values("Outputs of the job, which other jobs can read."),
   instances: Type.Optional(
     Type.Integer({
@@ -463,6 +477,7 @@ export const WorkflowRunStatus = Type.Object(
       ),
     ),
     startTime: Type.Optional(Time("Time at which the run left the `Pending` phase.")),
+    stopTime: Type.Optional(Time("Time at which the run timed out. Only set while the run is stopping.")),
     completionTime: Type.Optional(Time("Time at which the run finished.")),
     progress: Type.Optional(
       Type.String({

@@ -9,7 +9,7 @@ import { hasFreeSlot, type Slots } from "#machines/job-turn.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { instanceKey } from "#workflows/matrix.ts";
-import type { JobPlan, StrategyPlan, WorkflowPlan } from "#workflows/plan.ts";
+import type { JobPlan, RunValues, StrategyPlan, WorkflowPlan } from "#workflows/plan.ts";
 import { type Instance, limitsOf, memberOf } from "#workflows/values.ts";
 import { type Backlog, backlogOf, currentRunName } from "./backlog.ts";
 import { Budget } from "./budget.ts";
@@ -29,6 +29,7 @@ export interface Pass extends PassTime {
   readonly memberships: GroupMemberships;
   readonly seen: Seen;
   readonly plan: WorkflowPlan;
+  readonly values: RunValues;
   readonly ending: Ending | undefined;
   readonly isSuspended: boolean;
   readonly isAboutToEnd: boolean;
@@ -55,6 +56,8 @@ export function* advanceJobs(
   const { seen, plan } = over;
   const pass: Pass = {
     ...over,
+    // Cleanup jobs must see `run.reason` even if the run began to stop in this pass.
+    values: valuesOf(over.ending ? { ...seen, run: { ...seen.run, status } } : seen),
     // A stopping run does not wait. Shutdown overrides suspension, including the suspension of an ancestor.
     isSuspended: status.phase !== "Stopping" && (status.phase === "Suspended" || seen.heldBy !== undefined),
     isAboutToEnd: observeEnding(seen, status, over) !== undefined,
@@ -127,21 +130,21 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
   return true;
 }
 
-/**
- * A job that is waiting for a slot or for its next attempt is ended only once it is running. Ending it earlier would count as
- * skipping it.
- */
+/** A job that is still waiting for its turn fails with CANNOT_START instead. */
 function supersededAt(membership: ConcurrencyStatus | undefined, job: JobStatus): Ending | undefined {
   const message = whySuperseded(membership);
-  return message !== undefined && occupiesSlot(job) ? { reason: "Superseded", message } : undefined;
+  return message !== undefined && job.phase !== "Waiting" ? { reason: "Superseded", message } : undefined;
 }
 
-const contextOf = ({ seen, plan, jobs, ending, isSuspended, now, hasPassed }: Pass, job: JobPlan): JobContext => ({
+const contextOf = (
+  { seen, plan, jobs, values, ending, isSuspended, now, hasPassed }: Pass,
+  job: JobPlan,
+): JobContext => ({
   seen,
   plan,
   job,
   jobs,
-  values: valuesOf(seen),
+  values,
   isSuspended,
   isStopping: ending?.hasCleanupJobs === true,
   isTerminating: ending?.reason === "Terminated",

@@ -2,6 +2,7 @@ import { batchEntry } from "#api/batches.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { AppliedAction, JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { clip } from "#api/text.ts";
+import { parseTime } from "#api/time.ts";
 import { finish, type Work } from "#api/work.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { type PassTime, passTime } from "#kube/pass-time.ts";
@@ -178,12 +179,12 @@ export function stepOf(
   return steps?.find(({ name }) => name === step);
 }
 
-function endingOf({ phase, reason, message }: WorkflowRunStatus, mayWork: boolean): Ending | undefined {
+function endingOf({ phase, reason, message, stopTime }: WorkflowRunStatus, mayWork: boolean): Ending | undefined {
   if (phase !== "Stopping") return undefined;
   return {
     reason: cancelReasons.find((each) => each === reason) ?? "TimedOut",
     // The run's status has the full message. Each job repeats only its beginning.
     message: clip(message ?? "the run is stopping", 2 * shortMessage),
-    ...(reason === "Stopped" && mayWork && { hasCleanupJobs: true }),
+    ...(reason !== "Terminated" && mayWork && { hasCleanupJobs: true, timedOutAt: parseTime(stopTime) }),
   };
 }

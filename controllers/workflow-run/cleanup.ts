@@ -1,14 +1,14 @@
-import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { decideCourse } from "#machines/job-cancel.ts";
+import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { isCancelReason } from "#machines/job-status.ts";
+import { decideCourse } from "#machines/work/cleanup.ts";
 import type { Course } from "#machines/work/step-turn.ts";
 import type { Progress } from "#workflows/expressions/functions.ts";
 import { type JobContext, whyUnavailable, workspaceOf } from "./job-context.ts";
 
-/** Determines which steps of a running job may run. */
-export function courseOf(context: JobContext, job: JobStatus): Course {
+/** Determines which steps of a running job, or of an Action in that job, may run. */
+export function courseOf(context: JobContext, job: JobStatus, action?: StepStatus): Course {
   const { isTerminating, hasPassed } = context;
-  return decideCourse(job, {
+  return decideCourse(action ?? job, {
     isTerminating,
     hasFiles: () => whyUnavailable(workspaceOf(context, job)) === undefined,
     hasPassed,

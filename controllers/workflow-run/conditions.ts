@@ -3,23 +3,8 @@ import { isBad } from "#machines/derive.ts";
 import type { Condition } from "#workflows/expressions/compile.ts";
 import { type ConditionResult, evaluateCondition } from "#workflows/expressions/evaluate.ts";
 import type { Progress } from "#workflows/expressions/functions.ts";
-import type { Flag, JobPlan } from "#workflows/plan.ts";
-import { memberOf, resultOf } from "#workflows/values.ts";
-import type { Jobs } from "./job-context.ts";
+import type { Flag } from "#workflows/plan.ts";
 import type { Values } from "./steps/context.ts";
-
-/** Summarizes the outcomes of a job's direct and indirect dependencies, as GitHub does. */
-export function progressOfNeeds({ ancestors }: JobPlan, jobs: Jobs, isEnding: boolean): Progress {
-  const results = ancestors.map((id) => {
-    const status = memberOf(jobs, id);
-    return status && resultOf(status);
-  });
-  return {
-    success: results.every((result) => result === "success") && !isEnding,
-    failure: results.includes("failure"),
-    cancelled: isEnding,
-  };
-}
 
 /** Summarizes the outcomes of a chain's steps so far. */
 export function progressOfSteps(steps: readonly StepStatus[]): Progress {

@@ -99,6 +99,7 @@ function endOfBatch({ metadata, spec, status }: Batch, job: JobFields, isStoppin
   const advice = failed > 0 && hasResults ? `; see \`${command}\`` : "";
   return {
     succeeded: phase === "Succeeded",
+    noRetry: spec.cancel === true,
     reason,
     message: message + advice,
     outputs,

@@ -2,6 +2,7 @@ import { errorMessage } from "#api/error-message.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { wasInterrupted } from "#machines/derive.ts";
 import { type ChildWorkflowRunInput, childWorkflowRun } from "#workflows/child-workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { callOf, type WorkflowWork } from "#workflows/plan.ts";
@@ -20,8 +21,13 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
     const identity = { owner: context.seen.run, job: context.job.id, jobAttempt: attempt, collision };
     return { ok: true, child: childWorkflowRun({ ...identity, workflow, inputs: given.inputs, caller: given.caller }) };
   },
-  result: ({ status }) =>
-    status && hasEnded(status.phase) ? { ...status, succeeded: status.phase === "Succeeded" } : undefined,
+  result({ status }, _, isStopping) {
+    if (status === undefined || !hasEnded(status.phase)) return undefined;
+    // If the job is stopping, for example because of fail-fast, then it has stopped the child itself.
+    const wasStopped = status.shutdown !== undefined && !isStopping;
+    const noRetry = wasStopped || Object.values(status.jobs ?? {}).some(wasInterrupted);
+    return { ...status, succeeded: status.phase === "Succeeded", noRetry };
+  },
 };
 
 type Given =

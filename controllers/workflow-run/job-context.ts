@@ -26,7 +26,7 @@ export interface JobContext extends PassTime {
   /** All jobs, with the changes that this pass has made so far. Producers come before consumers. */
   readonly jobs: Jobs;
   readonly values: RunValues;
-  /** The run was stopped, so anything that starts now is cleanup. */
+  /** The run was stopped or has timed out, so anything that starts now is cleanup. */
   readonly isStopping: boolean;
   /** The run is ending immediately, without cleanup. */
   readonly isTerminating: boolean;

@@ -40,7 +40,7 @@ export interface NotBuilt {
 export type BuiltChild<T extends Child> = { readonly ok: true; readonly child: New<T> } | NotBuilt;
 
 export type ChildResult = Pick<WorkflowRunStatus, "reason" | "message" | "outputs"> &
-  Pick<JobStatus, "artifacts"> & { readonly succeeded: boolean };
+  Pick<JobStatus, "artifacts" | "noRetry"> & { readonly succeeded: boolean };
 
 /** A kind of object that does all the work of a job. */
 export interface ChildKind<T extends Child = Child> {
@@ -142,9 +142,12 @@ function endedChild(seen: CallSeen, job: JobFields, isStopping = false): EndedCh
 }
 
 /** Reserves space for the outputs and artifacts of a finished child, and returns them if they fit. */
-function collect({ budget, context: { now } }: CallSeen, { object, result: { outputs, artifacts } }: EndedChild) {
+function collect(
+  { budget, context: { now } }: CallSeen,
+  { object, result: { outputs, artifacts, noRetry } }: EndedChild,
+) {
   const fits = budget.take(jobBytes + bytesOf(outputs ?? {}) + (artifacts ? bytesOf(artifacts) : 0));
   const startTime = object.status?.startTime;
   const results = fits && { ...(outputs && { outputs }), ...(artifacts && { artifacts }) };
-  return { fits, end: { ...(startTime !== undefined && { startTime }), ...results, now } };
+  return { fits, end: { ...(startTime !== undefined && { startTime }), ...results, ...(noRetry && { noRetry }), now } };
 }

@@ -66,6 +66,7 @@ export const jobObservers: Observers<typeof jobMachine, StepsSeen> = {
   },
   STEPS_ENDED: (seen, { steps = [] }) =>
     hasStopped(steps, seen.course) ? { ...leftBehind(seen.end()), ...retryFacts(seen) } : undefined,
+  SUSPENSION_SEEN: ({ context: { isSuspended, now } }) => ({ isSuspended, now }),
   TIME_OUT({ context }, job) {
     const { now, hasPassed } = context;
     if (!hasPassed(jobDeadline(context, job))) return undefined;
@@ -97,9 +98,10 @@ export const jobObservers: Observers<typeof jobMachine, StepsSeen> = {
     const { context, budget } = seen;
     const workspace = unusedWorkspace(seen, job);
     const failure = workspace && startFailure(workspace.found);
-    if (failure !== undefined) return { reason: "PodStartFailed", message: budget.fit(failure), now: context.now };
+    if (failure !== undefined)
+      return { reason: "PodStartFailed", message: budget.fit(failure), ...continuedMarker(context), now: context.now };
     const refusal = observeRefusal(context, workspace, budget);
-    return refusal && { ...refusal, reason: "ChildRefused" };
+    return refusal && { ...refusal, reason: "ChildRefused", ...continuedMarker(context) };
   },
 };
 

@@ -1,17 +1,19 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
 import { type jobMachine, newJob } from "#machines/job.ts";
 import { type CancelFacts, requestOnceReady, type StopRequest } from "#machines/job-cancel.ts";
 import type { JobFields, RetryFacts } from "#machines/job-status.ts";
 import type { Slots } from "#machines/job-turn.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { CannotStartReason } from "#machines/step-status.ts";
+import { cleanupMs } from "#machines/work/cleanup.ts";
 import { chainOf } from "#workflows/plan.ts";
-import { memberOf } from "#workflows/values.ts";
+import { memberOf, progressOfNeeds } from "#workflows/values.ts";
 import type { Backlog } from "./backlog.ts";
 import type { Budget } from "./budget.ts";
 import { hasTurn, whySuperseded } from "./concurrency/memberships.ts";
-import { asks, ifResult, progressOfNeeds } from "./conditions.ts";
+import { asks, ifResult } from "./conditions.ts";
 import { continuedMarker } from "./failure.ts";
 import { headOf, type JobContext } from "./job-context.ts";
 
@@ -19,6 +21,8 @@ import { headOf, type JobContext } from "./job-context.ts";
 export interface Ending extends StopRequest {
   /** Jobs that check how other jobs ended (`if: always()`, `if: cancelled()`) still run. */
   readonly hasCleanupJobs?: true;
+  /** When the run timed out, in milliseconds since the epoch. */
+  readonly timedOutAt?: number | undefined;
 }
 
 /** The situation of a job during a pass. */
@@ -39,18 +43,32 @@ export function cancelFacts(
   otherRequest?: StopRequest,
 ): CancelFacts | undefined {
   if (ending?.hasCleanupJobs !== true) return ending ?? otherRequest;
-  const { job, jobs } = context;
-  const checksStatus = job.if?.asksStatus === true;
-  const asked = checksStatus
-    ? asks(job.if, () => ({ ok: true, values: headOf(context) }), progressOfNeeds(job, jobs, true))
-    : undefined;
+  const checksStatus = context.job.if?.asksStatus === true;
   return {
     reason: ending.reason,
     message: ending.message,
     allowsCleanup: true,
     checksStatus,
-    ...(asked?.ok && { value: asked.holds }),
+    ...(checksStatus && cleanupFacts(context, ending)),
     ...(otherRequest && { otherRequest }),
+  };
+}
+
+function cleanupFacts(context: JobContext, { timedOutAt }: Ending): Partial<CancelFacts> {
+  const { job, jobs, hasPassed } = context;
+  const evaluate = (isStopping: boolean) => {
+    const result = asks(job.if, () => ({ ok: true, values: headOf(context) }), progressOfNeeds(job, jobs, isStopping));
+    return result.ok ? result.holds : undefined;
+  };
+  const needs = job.needs.map((id) => memberOf(jobs, id) ?? newJob());
+  if (!needs.every(({ phase }) => hasEnded(phase))) return {};
+  const value = evaluate(true);
+  // A dependency that is slow to clean up must not use up the time of the job that reports it.
+  const ends = needs.map(({ completionTime }) => parseTime(completionTime) ?? 0);
+  return {
+    ...(value !== undefined && { value }),
+    ...(evaluate(false) && { trueWithoutStop: true }),
+    ...(timedOutAt !== undefined && hasPassed(Math.max(timedOutAt, ...ends) + cleanupMs) && { isOutOfTime: true }),
   };
 }
 

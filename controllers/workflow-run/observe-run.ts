@@ -48,7 +48,7 @@ export const endingObservers: Observers<typeof workflowRunMachine, RunSeen> = {
   TIME_OUT(seen, status) {
     const { run, now, hasPassed } = seen;
     if (!hasPassed(deadlineOf(seen, status))) return undefined;
-    return { message: `the run took longer than ${run.spec.timeout}`, ...outputsSoFar(seen, status), now };
+    return { message: `the run took longer than ${run.spec.timeout}`, now };
   },
 };
 

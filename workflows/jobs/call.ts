@@ -2,7 +2,7 @@ import type { Work } from "#api/work.ts";
 import { compileWith } from "../compile-with.ts";
 import { under } from "../field-error.ts";
 import type { PlainJob } from "../plain/model.ts";
-import type { WorkflowWork } from "../plan.ts";
+import { hasGate, type WorkflowWork } from "../plan.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import { checkUsedName } from "../used-name.ts";
 import { useErrors } from "../uses.ts";
@@ -32,8 +32,9 @@ function* compile(job: PlainJob, { path, scopes, workflow }: JobCompileContext):
   const used = workflow.uses.workflow(name);
   const inputs = used.kind === "plan" ? used.plan.inputs : undefined;
   const { with: values, errors } = compileWith(job.with, inputs, `Workflow "${name}"`, scopes.head, path);
+  const isGated = used.kind === "plan" && used.plan.jobs.values().some(hasGate);
   return {
-    work: { kind: "workflow", workflow: name, with: values },
+    work: { kind: "workflow", workflow: name, with: values, ...(isGated && { hasGate: true }) },
     errors: [...useErrors(used, under(path, "uses")), ...errors],
   };
 }

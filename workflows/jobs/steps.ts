@@ -15,7 +15,7 @@ export const stepsJob: JobKind<StepsWork> = {
   foreign: { with: "Use env to set variables. The with field only passes inputs to a called Workflow." },
   inheritsEnv: true,
   compile,
-  templates: ({ runsOn }) => [runsOn],
+  templates: ({ runsOn, host }) => (host ? [runsOn, host.runsOn, host.image] : [runsOn]),
 };
 
 function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileContext): Work<CompiledWork<StepsWork>> {

@@ -80,7 +80,7 @@ test("after a failed cleanup, Retry reruns it and keeps the successful jobs", as
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 2 });
 });
 
-test("the run's timeout continues during cleanup, and also ends the cleanup", async () => {
+test("the run's timeout continues during cleanup, and ends the cleanup five minutes later", async () => {
   await world.run("ci", withExit("always()"), { timeout: "1m" });
   await world.ask("ci", "Stop");
   await world.finish("ci", "a", "one", "Cancelled");
@@ -89,6 +89,8 @@ test("the run's timeout continues during cleanup, and also ends the cleanup", as
   expect(await world.status("ci")).toMatchObject({ phase: "Stopping", reason: "Stopped" });
   await world.plane.elapse(1000);
   expect(await world.status("ci")).toMatchObject({ phase: "Stopping", reason: "TimedOut", shutdown: "Stop" });
+  expect((await world.child("ci", "x", "clean"))?.spec.termination).toBeUndefined();
+  await world.plane.elapse(300_000);
   expect((await world.child("ci", "x", "clean"))?.spec.termination).toMatchObject({ mode: "Immediate" });
   await world.finish("ci", "x", "clean", "Cancelled");
   const { phase, reason, message } = await world.status("ci");

@@ -1,15 +1,23 @@
 import type { Batch } from "#api/kinds/batch.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { JobStatus, Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 import type { NodeFieldSelector } from "#workflows/node-field-selector.ts";
-import type { WorkflowPlan } from "#workflows/plan.ts";
+import type { RunValues, WorkflowPlan } from "#workflows/plan.ts";
 import { type Rerun, retrySet } from "#workflows/retry-set.ts";
-import { type Override, overrideInputs } from "#workflows/run-inputs.ts";
+import { overrideInputs } from "#workflows/run-inputs.ts";
 import { runValues } from "#workflows/values.ts";
 import { bytesOf } from "../budget.ts";
 import { type ContinuedBatches, continuedBatches } from "./failed-items.ts";
 import { reopenJobs } from "./reopen.ts";
+
+/** The fields of the status that change with the inputs. */
+interface InputFields {
+  readonly inputs?: Record<string, unknown>;
+  readonly trigger?: Trigger;
+  readonly displayName?: string;
+}
 
 export type RerunPlan =
   | { readonly ok: false; readonly message: string }
@@ -22,7 +30,7 @@ export type RerunPlan =
       readonly next: Record<string, JobStatus>;
       /** The names of the inputs that get a different value. */
       readonly changed: ReadonlySet<string>;
-      readonly given: { readonly inputs?: Record<string, unknown>; readonly trigger?: Trigger };
+      readonly given: InputFields;
       /** Present if the Retry sets `failedItems`. */
       readonly continued: ContinuedBatches | undefined;
       readonly addedBytes: number;
@@ -41,25 +49,21 @@ export function planRerun(
   const override = overrideInputs(plan.inputs, run, inputs, "spec.retry.inputs");
   if (!override.ok) return { ok: false, message: formatErrors(override.errors) };
   const { changed } = override;
-  const chosen = retrySet(plan, jobs, {
-    ...(selector && { selector }),
-    restartSuccessful,
-    ...(changed.size > 0 && { override: { changed, values: nextValues(run, override) } }),
-  });
+  const status = run.status && { ...run.status, attempt: attempt + 1, inputs: { ...override.given } };
+  const values = runValues({ ...run, ...(status && { status }) }, override.values, plan);
+  const chosen = retrySet(plan, jobs, { ...(selector && { selector }), restartSuccessful, changed, values });
   if (!chosen.ok) return chosen;
   const { set } = chosen;
   const continued = options?.failedItems ? continuedBatches({ plan, jobs, set, changed }, batches) : undefined;
   const next = reopenJobs(jobs, set, attempt + 1, now, { plan, continued });
-  const status = run.status && { ...run.status, inputs: { ...override.given } };
-  const trigger = status && plan.runValues?.({ ...run, status }, override.values).dialect?.trigger();
-  const given = changed.size > 0 ? { inputs: { ...override.given }, ...(trigger && { trigger }) } : {};
+  const given = changed.size > 0 ? { inputs: { ...override.given }, ...derivedFromInputs(plan, values) } : {};
   // The jobs may be stored in pages, so the space that they free is not available for the inputs.
   const addedBytes = bytesOf(given) + Math.max(0, bytesOf(next) - bytesOf(jobs));
   return { ok: true, plan, set, jobs, next, changed, given, continued, addedBytes };
 }
 
-/** Returns the values that expressions see in the new attempt. */
-function nextValues(run: WorkflowRun, { values }: Override & { ok: true }) {
-  const status = run.status && { ...run.status, attempt: (run.status.attempt ?? 1) + 1 };
-  return runValues({ ...run, ...(status && { status }) }, values);
+function derivedFromInputs({ runName }: WorkflowPlan, values: RunValues): InputFields {
+  const trigger = values.dialect?.trigger();
+  const name = runName && evaluateTemplate(runName, { ...values });
+  return { ...(trigger && { trigger }), ...(name?.ok && { displayName: name.value }) };
 }

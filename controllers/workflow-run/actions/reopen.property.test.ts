@@ -45,7 +45,7 @@ test("instances are identified by their values across any sequence of Retries", 
       run(jobs, first.ends, first.repeats, used, past);
       for (const [index, { list, ends, repeats }] of rounds.entries()) {
         const values = { inputs: { list: JSON.stringify(list) }, run: {} };
-        const choice = { restartSuccessful: false, override: { changed: new Set(["list"]), values } };
+        const choice = { restartSuccessful: false, changed: new Set(["list"]), values };
         const chosen = retrySet(compiled.plan, jobs, choice);
         if (!chosen.ok) throw new Error(chosen.message);
         const before = structuredClone(jobs);
@@ -82,7 +82,7 @@ function run(
     past.set(job.matrix?.n, reported);
     const phase = ends[index % ends.length] ?? "Failed";
     if (phase === "Skipped") {
-      jobs[id] = { ...job, phase };
+      jobs[id] = { ...job, phase, reason: "InstanceFailed" };
       if (job.attempt !== undefined) reported.push(`${job.attempt} ${phase}`);
       continue;
     }

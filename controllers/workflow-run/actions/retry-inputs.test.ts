@@ -50,7 +50,7 @@ test("the new attempt gets the Retry's inputs with their declared types, and kee
   await failed();
   expect(await retry({ region: "south", count: "7" })).toMatchObject({
     phase: "Succeeded",
-    message: "WorkflowRun ci was restarted: 2 jobs will run again",
+    message: "WorkflowRun ci was restarted: 2 jobs will run again (deploy and report)",
   });
   const { inputs, attempt } = await world.status("ci");
   expect({ inputs, attempt }).toEqual({ inputs: { region: "south", count: 7, note: "first" }, attempt: 2 });
@@ -208,7 +208,7 @@ test("instances with unchanged values are kept, new ones run, and removed ones k
   const before = await jobs();
   const runsBefore = (await world.plane.client.of(runs).list({ namespace })).items.length;
   expect(await retry({ list: '["c","d"]' })).toMatchObject({
-    message: "WorkflowRun ci was restarted: 2 jobs will run again; no longer in the matrix: m.0 and m.1",
+    message: "WorkflowRun ci was restarted: 2 jobs will run again (m.1 and z); no longer in the matrix: m.0 and m.1",
   });
   expect(await matrix()).toEqual(["m.0 c Succeeded 1", "m.1 d Running 2"]);
   const after = await jobs();
@@ -245,7 +245,7 @@ test("returning values get their history back, and no ID reuses an attempt numbe
 test("if instances are only removed, the matrix does not run but its dependents do", async () => {
   await fanned();
   expect(await retry({ list: '["a","c"]' })).toMatchObject({
-    message: "WorkflowRun ci was restarted: 1 job will run again; no longer in the matrix: m.1",
+    message: "WorkflowRun ci was restarted: 1 job will run again (z); no longer in the matrix: m.1",
   });
   expect(await phases()).toEqual(["first Succeeded", "m Succeeded", "z Running", "m.0 Succeeded", "m.1 Succeeded"]);
   await world.finish("ci", "z", "one");

@@ -33,7 +33,7 @@ test("after a stop during one branch, the other branch is kept and the job that 
   await world.finish("ci", "c", "one", "Cancelled");
   const before = await jobs();
   expect(await world.ask("ci", "Retry")).toMatchObject({
-    message: "WorkflowRun ci was restarted: 2 jobs will run again",
+    message: "WorkflowRun ci was restarted: 2 jobs will run again (c and d)",
   });
   const after = await jobs();
   expect(JSON.stringify([after.a, after.b])).toBe(JSON.stringify([before.a, before.b]));
@@ -334,7 +334,7 @@ test("a run left by an earlier version continues", async () => {
   );
   await world.start();
   expect(await world.ask("ci", "Retry")).toMatchObject({
-    message: "WorkflowRun ci was restarted: 1 job will run again",
+    message: "WorkflowRun ci was restarted: 1 job will run again (m.1)",
   });
   expect(await phases()).toEqual(["a Succeeded 1", "m Running 3", "m.0 Succeeded 1", "m.1 Running 3"]);
   await world.finish("ci", "m.1", "one");
@@ -396,7 +396,7 @@ test("a job that calls a Workflow reruns in a new WorkflowRun, and the old one i
     message: `WorkflowRun ${first} was started by a job of WorkflowRun ci; retry the parent instead`,
   });
   expect(await world.ask("ci", "Retry")).toMatchObject({
-    message: "WorkflowRun ci was restarted: 2 jobs will run again",
+    message: "WorkflowRun ci was restarted: 2 jobs will run again (call and z)",
   });
   const second = await inner("call");
   expect(second).not.toBe(first);

@@ -182,7 +182,7 @@ async function retry(story: Story, spec: Jobs): Promise<boolean> {
   const { plan } = compiled;
   const before = await story.status();
   const jobs = before.jobs ?? {};
-  const choice = { restartSuccessful: false };
+  const choice = { restartSuccessful: false, changed: new Set<string>(), values: { inputs: {}, run: {} } };
   const chosen = retrySet(plan, jobs, choice);
   expect(retrySet(plan, structuredClone(jobs), choice)).toEqual(chosen);
   if (!chosen.ok) throw new Error(chosen.message);

@@ -33,7 +33,10 @@ test("failed and unstarted jobs get another attempt, and kept jobs are unchanged
   await failed();
   const before = await world.status("ci");
   const answer = await world.ask("ci", "Retry");
-  expect(answer).toMatchObject({ phase: "Succeeded", message: "WorkflowRun ci was restarted: 2 jobs will run again" });
+  expect(answer).toMatchObject({
+    phase: "Succeeded",
+    message: "WorkflowRun ci was restarted: 2 jobs will run again (c and d)",
+  });
   const after = await world.status("ci");
   expect(after).toMatchObject({ phase: "Running", attempt: 2, progress: "2/4" });
   for (const field of ["completionTime", "reason", "message", "shutdown", "suspended"])
@@ -74,7 +77,7 @@ test("a stopped run continues, and the deadline counts from the new attempt", as
   await world.finish("ci", "c", "one", "Cancelled");
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
   expect(await world.ask("ci", "Retry")).toMatchObject({
-    message: "WorkflowRun ci was restarted: 3 jobs will run again",
+    message: "WorkflowRun ci was restarted: 3 jobs will run again (b, c and d)",
   });
   await world.plane.elapse(50_000);
   const again = await world.status("ci");
@@ -104,7 +107,7 @@ test("a selector narrows the rerun, and restartSuccessful adds the matching jobs
   });
   const restart = { retry: { nodeFieldSelector: "job=b", restartSuccessful: true } };
   expect(await world.ask("ci", "Retry", restart)).toMatchObject({
-    message: "WorkflowRun ci was restarted: 2 jobs will run again",
+    message: "WorkflowRun ci was restarted: 2 jobs will run again (b and d)",
   });
   expect(await phases()).toEqual(["a Succeeded 1", "b Running 2", "c Failed 1", "d Waiting 0"]);
 });

@@ -2,20 +2,32 @@ import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { step } from "#machines/lib/settle.ts";
 import { workflowRunMachine } from "#machines/workflow-run.ts";
 import { listOf } from "#workflows/field-error.ts";
+import { instanceKey } from "#workflows/matrix.ts";
 import { instanceKeys, type Rerun } from "#workflows/retry-set.ts";
 import type { ContinuedBatches } from "./failed-items.ts";
+import type { RerunPlan } from "./plan-rerun.ts";
 import type { ActionRequest, Applied } from "./request.ts";
 
 /** Retry: restarts a run that has ended, with a new attempt for every job that still has work to do. */
-export function retry({ run, snapshot: before, rerun, now }: ActionRequest): Applied {
-  const planned = rerun();
-  if (!planned?.ok) throw new Error("the workflow-action statechart accepted a Retry that cannot be planned");
-  const { jobs, set, next, given, continued } = planned;
+export function retry(request: ActionRequest): Applied {
+  const { run, snapshot: before, now } = request;
+  const { next, given } = acceptedPlan(request);
   const { suspend, shutdown } = run.spec;
   const asSpec = { ...(suspend && { suspend }), ...(shutdown && { shutdown }) };
   const { snapshot, taken } = step(workflowRunMachine, before, { type: "RETRY", jobs: next, ...given, ...asSpec, now });
-  const what = [whatRuns(jobs, set), ...(continued ? whichItems(continued) : [])].join("; ");
-  return { snapshot, taken, message: `WorkflowRun ${run.metadata.name} was restarted: ${what}` };
+  return { snapshot, taken, message: `WorkflowRun ${run.metadata.name} was restarted: ${describeRerun(request)}` };
+}
+
+/** Names the jobs that an accepted Retry runs again. By default, the list is short enough for a status. */
+export function describeRerun(request: ActionRequest, maxNames?: number): string {
+  const { jobs, set, continued } = acceptedPlan(request);
+  return [whatRuns(jobs, set, maxNames), ...(continued ? whichItems(continued) : [])].join("; ");
+}
+
+function acceptedPlan({ rerun }: ActionRequest): RerunPlan & { readonly ok: true } {
+  const planned = rerun();
+  if (!planned?.ok) throw new Error("the workflow-action statechart accepted a Retry that cannot be planned");
+  return planned;
 }
 
 function whichItems(continued: ContinuedBatches): string[] {
@@ -29,18 +41,23 @@ function whichItems(continued: ContinuedBatches): string[] {
   ];
 }
 
-function whatRuns(jobs: Readonly<Record<string, JobStatus>>, set: ReadonlyMap<string, Rerun>): string {
-  let count = 0;
+function whatRuns(
+  jobs: Readonly<Record<string, JobStatus>>,
+  set: ReadonlyMap<string, Rerun>,
+  maxNames?: number,
+): string {
+  const ids: string[] = [];
   const gone: string[] = [];
   for (const [id, rerun] of set) {
     if (rerun === "all") {
-      count += 1;
+      ids.push(id);
       continue;
     }
-    count += rerun.filter(({ runs }) => runs).length;
+    ids.push(...rerun.flatMap(({ runs }, index) => (runs ? [instanceKey(id, index)] : [])));
     const stay = new Set(rerun.map(({ from }) => from));
     gone.push(...instanceKeys(jobs, id).filter((key) => !stay.has(key)));
   }
-  const again = count === 1 ? "1 job will run again" : `${count === 0 ? "no" : count} jobs will run again`;
+  const count = ids.length === 1 ? "1 job" : `${ids.length} jobs`;
+  const again = ids.length === 0 ? "no jobs will run again" : `${count} will run again (${listOf(ids, maxNames)})`;
   return gone.length === 0 ? again : `${again}; no longer in the matrix: ${listOf(gone)}`;
 }

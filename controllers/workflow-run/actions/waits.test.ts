@@ -121,7 +121,7 @@ test("a matrix of width one with retries ends when an instance finally fails, le
   expect(await phases()).toEqual(["m Running", "z Waiting", "m.0 Running", "m.1 Queued", "m.2 Succeeded"]);
   await world.finish("ci", "m.0", "one", "Failed");
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "JobFailed" });
-  expect(await phases()).toEqual(["m Failed", "z Skipped", "m.0 Failed", "m.1 Skipped", "m.2 Succeeded"]);
+  expect(await phases()).toEqual(["m Failed", "z Skipped", "m.0 Failed", "m.1 Cancelled", "m.2 Succeeded"]);
 });
 
 test("an attempt that becomes due while suspended starts on Resume, and costs nothing until then", async () => {

@@ -6,6 +6,7 @@ import { settle } from "#machines/lib/settle.ts";
 import { restoreStepAction, type StepActionEvent, stepActionMachine, stepActionStatus } from "#machines/step-action.ts";
 import type { Course } from "#machines/work/step-turn.ts";
 import type { ActionWork, StepPlan } from "#workflows/plan.ts";
+import { courseOf } from "../cleanup.ts";
 import {
   type AdvancedStep,
   type Chain,
@@ -26,7 +27,16 @@ export function actionSeen({ chain, stepList, plan }: StepSeen, work: ActionWork
   const own = stepCourse(chain, stepList, plan);
   const inner = actionStepList(stepList, plan, work, step);
   const job = jobWith(chain, stepList, step);
-  return { chain, stepList, plan, work, inner, job, isEnding: own !== "continues", course: innerCourse(own, step) };
+  return {
+    chain,
+    stepList,
+    plan,
+    work,
+    inner,
+    job,
+    isEnding: own !== "continues",
+    course: innerCourse(chain, own, step),
+  };
 }
 
 function advanceAction(
@@ -48,7 +58,11 @@ function advanceAction(
       if (isActive(step)) {
         const isAboutToEnd =
           chain.isAboutToEnd || (step.phase === "Running" && chain.context.hasPassed(actionDeadline(plan, step)));
-        const next = chain.advance({ ...chain, job: seen.job, stored, isAboutToEnd, course: seen.course }, seen.inner);
+        const timeout = step.reason === "Timeout" && { timedOutAction: step };
+        const next = chain.advance(
+          { ...chain, ...timeout, job: seen.job, stored, isAboutToEnd, course: seen.course },
+          seen.inner,
+        );
         effects.push(...next.effects);
         artifacts.push(...next.artifacts);
         if (next.steps !== undefined) return { type: "STEPS", steps: next.steps };
@@ -59,7 +73,8 @@ function advanceAction(
   return { status: settled.changed ? stepActionStatus(settled.snapshot) : old, effects, artifacts };
 }
 
-/** Determines which steps of an Action may run. An Action that exceeded its own timeout ends entirely. */
-function innerCourse(own: Course, { phase, reason }: StepStatus): Course {
-  return phase === "Stopping" && (own === "continues" || reason === "Timeout") ? "ends" : own;
+/** Determines which steps of an Action may run. An Action that exceeded its own timeout has its own time for cleanup. */
+function innerCourse({ context, job }: Chain, own: Course, step: StepStatus): Course {
+  if (step.phase !== "Stopping" || own === "ends") return own;
+  return own === "cleans up" && step.reason !== "Timeout" ? own : courseOf(context, job, step);
 }

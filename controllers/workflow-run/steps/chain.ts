@@ -27,6 +27,8 @@ export interface Chain {
   /** The steps as stored in the API server. */
   readonly stored: readonly StepStatus[] | undefined;
   readonly course: Course;
+  /** Set if the steps belong to an Action that has exceeded its own timeout, which is then the reason for their cleanup. */
+  readonly timedOutAction?: StepStatus;
   /** The chain has to end, and will be notified in this pass after its steps' results are known. */
   readonly isAboutToEnd: boolean;
   readonly budget: Budget;
@@ -59,8 +61,8 @@ export function jobWith({ job }: Chain, stepList: StepListContext, step?: StepSt
 }
 
 /** Determines whether one step of a chain may run. If the job must end, only cleanup steps continue. */
-export function stepCourse({ job, course }: Chain, stepList: StepListContext, plan: StepPlan): Course {
+export function stepCourse({ job, course, timedOutAction }: Chain, stepList: StepListContext, plan: StepPlan): Course {
   if (course !== "cleans up" || plan.if?.asksStatus !== true) return course;
-  const asked = asks(plan.if, () => outerValues(stepList), progressOfEnding(job));
+  const asked = asks(plan.if, () => outerValues(stepList), progressOfEnding(timedOutAction ?? job));
   return asked.ok && asked.holds ? "continues" : course;
 }

@@ -1,7 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
-import { hasStepToStart, isActive, noStepEnded } from "#machines/derive.ts";
+import { hasStepToStart, noStepEnded } from "#machines/derive.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { stepActionMachine } from "#machines/step-action.ts";
 import type { StepFields } from "#machines/step-status.ts";
@@ -31,11 +31,12 @@ export const stepActionObservers: Observers<typeof stepActionMachine, ActionSeen
   STEPS_FINISHED: (seen, { steps = [] }) => observeFinished(steps, endOf(seen)),
   STEPS_ENDED: (seen, { steps = [] }) => (hasStopped(steps, seen.course) ? leftBehind(endOf(seen)) : undefined),
   CANCEL: ({ isEnding }) => (isEnding ? {} : undefined),
+  SUSPENSION_SEEN: ({ chain: { context } }) => ({ isSuspended: context.isSuspended, now: context.now }),
   TIME_OUT(seen, step) {
     const { now, hasPassed } = seen.chain.context;
     if (!hasPassed(actionDeadline(seen.plan, step))) return undefined;
     const message = `the step took longer than ${formatDuration(seen.plan.timeoutMs ?? 0)}`;
-    return { message, ...(!step.steps?.some(isActive) && leftBehind(endOf(seen))), now };
+    return { message, now };
   },
   WORKSPACE_LOST(seen, { steps = [] }) {
     // If no step has used the files, the job handles the loss by taking a new workspace.

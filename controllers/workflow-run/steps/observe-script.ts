@@ -93,7 +93,8 @@ export const stepObservers: Observers<typeof stepMachine, StepContext> = {
     return run && run.spec.termination === undefined ? {} : undefined;
   },
   CHILD_REFUSED: (seen, step) => observeRefusal(seen.context, requested(seen, step), seen.budget),
-  WORKSPACE_LOST: (seen, step) => (noStepEnded(seen.job.steps ?? []) ? undefined : lossBeforeClaim(seen, step)),
+  WORKSPACE_LOST: (seen, step) =>
+    lossBetweenAttempts(seen, step) ?? (noStepEnded(seen.job.steps ?? []) ? undefined : lossBeforeClaim(seen, step)),
   EMPTY_WORKSPACE_LOST(seen, step) {
     // A new Run is useless unless the job gets a new workspace.
     if (!ownedObject(seen.child) || !noStepEnded(seen.job.steps ?? []) || !hasNamesLeft(seen.job)) return undefined;
@@ -143,6 +144,14 @@ function isUnclaimed(seen: StepContext, step: StepFields): boolean {
 /** Reports files that were lost before the step's Run was created or claimed. */
 function lossBeforeClaim(seen: StepContext, step: StepFields) {
   const message = isUnclaimed(seen, step) ? lostFiles(seen.context, seen.job) : undefined;
+  return message === undefined ? undefined : { message, now: seen.context.now };
+}
+
+/** Reports files that were lost after an attempt had used them. The scheduler would keep the Run pending forever. */
+function lossBetweenAttempts(seen: StepContext, step: StepFields) {
+  const run = ownedObject(requested(seen, step));
+  if (run?.status?.phase !== "Pending" || neverClaimed(run)) return undefined;
+  const message = whyUnavailable(workspaceOf(seen.context, seen.job));
   return message === undefined ? undefined : { message, now: seen.context.now };
 }
 

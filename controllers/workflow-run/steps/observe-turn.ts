@@ -19,9 +19,10 @@ export interface StepSeen {
 /** Reports the state of the job and the value of `if` to a step whose predecessors have finished. */
 export function observeTurn(seen: StepSeen): Turn {
   const { stepList, plan } = seen;
-  const { context, job, course, isAboutToEnd } = seen.chain;
-  const { phase, reason, message = "" } = job;
-  const progress = course === "cleans up" ? progressOfEnding(job) : progressOfSteps(stepList.steps);
+  const { context, job, course, isAboutToEnd, timedOutAction } = seen.chain;
+  const parent = timedOutAction ?? job;
+  const { phase, reason, message = "" } = parent;
+  const progress = course === "cleans up" ? progressOfEnding(parent) : progressOfSteps(stepList.steps);
   const asked = asks(plan.if, () => outerValues(stepList), progress);
   const failed = stepList.steps.find(isBad);
   return {

@@ -129,6 +129,12 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
       follows: (_, event) => (event.type === "INPUTS_RESOLVED" || event === retry ? start : undefined),
     }),
     scene({
+      name: "a job whose run times out between two attempts",
+      spec: { jobs: { build: call({ retry: { attempts: 2, backoff: "1m" } }) }, timeout: "30s" },
+      events: (snapshot) =>
+        snapshot.value === "Queued" ? [cancel] : snapshot.value === "Running" ? [retry] : events(snapshot),
+    }),
+    scene({
       name: "a job with a batch whose Runtime does not exist",
       spec: { jobs: { build: { "runs-on": "missing", batch: { completions: 1, run: "true" } } } },
       events: ({ value }) => (value === "Waiting" ? [ready] : [{ type: "RUNTIME_MISSING", message }]),

@@ -3,7 +3,7 @@ import type { JobStatus, StepStatus, WorkflowRunSpec } from "#api/kinds/workflow
 import { persistentWorkspaces } from "#api/resources.ts";
 import { type JobEvent, restoreJob } from "#machines/job.ts";
 import { arranged, noAction, type Scene } from "./arranged.ts";
-import { arrangeNeeds, arrangeQueue, jobScenes } from "./turns.ts";
+import { arrangeNeeds, arrangeQueue, arrangeSuspension, jobScenes, suspensionEvents } from "./turns.ts";
 import { artifact, job, step, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
@@ -260,6 +260,27 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
       events: (snapshot) => (snapshot.value === "Running" ? [timeOut] : events(snapshot)),
     }),
     scene({
+      name: "a job that is suspended while it cleans up",
+      spec: hasLimit,
+      events: (snapshot) =>
+        snapshot.value === "Stopping"
+          ? suspensionEvents(snapshot)
+          : snapshot.value === "Running"
+            ? [timeOut]
+            : events(snapshot),
+    }),
+    scene({
+      name: "a job whose run times out between two attempts",
+      spec: { jobs: { build: { ...build, retry: { attempts: 2, backoff: "1m" } } }, timeout: "30s" },
+      events: (snapshot) =>
+        snapshot.value === "Queued"
+          ? [cancel]
+          : snapshot.value === "Running"
+            ? [steps("Failed", "Skipped")]
+            : events(snapshot),
+      follows: (snapshot, event) => (event.type === "STEPS_FINISHED" ? undefined : followsTwice(snapshot, event)),
+    }),
+    scene({
       name: "a job with a time limit and without a Runtime",
       spec: hasLimit,
       hasRuntime: false,
@@ -384,6 +405,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
       await stage.deleteChild(persistentWorkspaces, await stage.workspaceName(subject));
     },
     TIME_OUT: noAction,
+    SUSPENSION_SEEN: arrangeSuspension,
   },
 });
 

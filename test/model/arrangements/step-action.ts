@@ -5,7 +5,7 @@ import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { newStep } from "#machines/step.ts";
 import { restoreStepAction, type StepActionEvent, type StepActionSnapshot } from "#machines/step-action.ts";
 import { arranged, noAction, type Scene } from "./arranged.ts";
-import { arrangeTurn, stepScenes } from "./turns.ts";
+import { arrangeSuspension, arrangeTurn, stepScenes, suspensionEvents } from "./turns.ts";
 import { step, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
@@ -28,9 +28,6 @@ const timeOut: StepActionEvent = { type: "TIME_OUT", message, now };
 
 const phasesOf = (snapshot: AnyMachineSnapshot): readonly Phase[] =>
   ((snapshot as StepActionSnapshot).context.status.steps ?? []).map(({ phase }) => phase as Phase);
-
-const timedOut = (snapshot: AnyMachineSnapshot): boolean =>
-  (snapshot as StepActionSnapshot).context.status.reason === "Timeout";
 
 /** Returns the event that results from the Action's steps, or from a step that ends on request. */
 function follows(snapshot: AnyMachineSnapshot, event: StepActionEvent): StepActionEvent | undefined {
@@ -57,8 +54,8 @@ function events(snapshot: AnyMachineSnapshot): StepActionEvent[] {
       return [steps("Succeeded", "Running"), steps("Failed", "Skipped"), steps("Succeeded", "Waiting")];
     case "Stopping":
       if (test !== "Stopping") return [];
-      // If the job could run cleanup, a non-cleanup step is skipped when its turn comes.
-      return [steps("Cancelled", timedOut(snapshot) ? "Waiting" : "Skipped")];
+      // A non-cleanup step is skipped when its turn comes.
+      return [steps("Cancelled", "Skipped")];
     default:
       return [];
   }
@@ -125,7 +122,17 @@ export const stepActionArrangements = arranged<WorkflowStage, StepActionEvent>({
       step: { timeout: "30s" },
       hasRuntime: false,
       events: ({ value }) => (value === "Waiting" ? [start] : value === "Running" ? [timeOut] : []),
-      follows: () => undefined,
+      follows: (_, { type }) => (type === "TIME_OUT" ? { type: "STEPS_ENDED", now } : undefined),
+    }),
+    scene({
+      name: "a step that is suspended while it cleans up",
+      step: { timeout: "30s" },
+      events: (snapshot) =>
+        snapshot.value === "Stopping"
+          ? suspensionEvents(snapshot)
+          : snapshot.value === "Running"
+            ? [timeOut]
+            : events(snapshot),
     }),
     scene({
       name: "a step of a run that is out of time",
@@ -162,6 +169,7 @@ export const stepActionArrangements = arranged<WorkflowStage, StepActionEvent>({
     },
     WORKSPACE_LOST: noAction,
     TIME_OUT: noAction,
+    SUSPENSION_SEEN: arrangeSuspension,
     STEPS_ENDED: noAction,
     CANCEL: noAction,
   },

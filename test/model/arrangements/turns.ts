@@ -6,6 +6,7 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { JobStatus, StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import type { JobTurnEvent, QueueEvent } from "#machines/job-turn.ts";
+import type { SuspensionEvent } from "#machines/work/cleanup.ts";
 import type { RetryEvent, TurnEvent } from "#machines/work/step-turn.ts";
 import {
   cleanupTurn,
@@ -14,7 +15,9 @@ import {
   invalidTurn,
   needsSeen,
   noSlot,
+  resumedRun,
   retryRequested,
+  suspendedRun,
   trueIf,
   turn,
 } from "../samples/turns.ts";
@@ -126,6 +129,14 @@ export function jobScenes<S extends WorkflowStage>(
 }
 
 const exists = (stage: WorkflowStage) => stage.exists();
+
+/** Suspends and resumes the run of a job or step that is cleaning up. */
+export const suspensionEvents = ({ context }: AnyMachineSnapshot): SuspensionEvent[] => [
+  context.status.pauseTime === undefined ? suspendedRun : resumedRun,
+];
+
+export const arrangeSuspension = (stage: WorkflowStage, { isSuspended }: SuspensionEvent): Promise<void> =>
+  stage.ask(isSuspended ? "Suspend" : "Resume");
 
 export const arrangeQueue = { GROUP_NOT_HELD: exists, SLOTS_SEEN: exists };
 

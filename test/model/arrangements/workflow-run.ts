@@ -99,7 +99,6 @@ function follows(snapshot: AnyMachineSnapshot, event: WorkflowRunEvent): Workflo
     case "START":
       return at("Running");
     case "TIME_OUT":
-      return snapshot.value === "Stopping" ? at("Stopping") : undefined;
     case "STOP":
     case "TERMINATE":
       if (snapshot.value !== "Stopping" || phaseOf(snapshot) === "Stopping") return recorded;
@@ -107,7 +106,7 @@ function follows(snapshot: AnyMachineSnapshot, event: WorkflowRunEvent): Workflo
       return phaseOf(snapshot) === "Queued" ? skipped : { type: "JOBS_ENDED", now };
     case "JOBS_ENDED":
       // A run with nothing to wait for ended in the same pass as the action.
-      return phaseOf(snapshot) === "Cancelled" ? undefined : recorded;
+      return phaseOf(snapshot) === "Cancelled" || statusOf(snapshot).shutdown === undefined ? undefined : recorded;
     case "SUSPEND":
     case "RESUME":
       return recorded;

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { maxJobAttempts } from "#api/kinds/workflow-run.ts";
+import { parseTime } from "#api/time.ts";
 import type { RetryFacts } from "#machines/job-status.ts";
 import type { JobTurnEvent, QueueEvent } from "#machines/job-turn.ts";
 import type { TurnEvent } from "#machines/work/step-turn.ts";
@@ -33,6 +34,7 @@ export function deciding(decisions: Readonly<Record<string, Decide>>, oracle: Or
     const [, reason, message] = decisions[event.type]?.(before, event) ?? [];
     return [
       ...oracle.check(move),
+      ...(event.type === "SUSPENSION_SEEN" ? checkSuspension(move) : []),
       ...claims({
         [`the reason is ${reason}`]: reason === undefined || after.reason === reason,
         [`the message is ${message}`]: message === undefined || isSameMessage(after.message, message),
@@ -67,13 +69,15 @@ type EventOf<Type> = Extract<JobTurnEvent | QueueEvent, { type: Type }>;
 export const reopenable = Object.fromEntries(ends.map((phase) => [phase, always("RETRY_REQUESTED")]));
 
 export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): Record<string, Decide> => ({
-  CANCEL({ phase }, event) {
+  CANCEL(before, event) {
+    const { phase } = before;
     const seen = event as EventOf<"CANCEL">;
-    const survives = seen.allowsCleanup && seen.checksStatus && (phase === "Waiting" || seen.value);
+    const isUndecided = phase === "Waiting" && !(seen.trueWithoutStop && seen.value === false);
+    const survives = seen.allowsCleanup && seen.checksStatus && !seen.isOutOfTime && (seen.value || isUndecided);
     const request = survives ? seen.otherRequest : seen;
-    return (
-      request && [phase === "Waiting" || phase === "Queued" ? "Skipped" : "Stopping", request.reason, request.message]
-    );
+    const hadItsTurn = number(before.attempt) > firstAttempt(before) || request?.reason === "Superseded";
+    const target = { Waiting: "Skipped", Queued: hadItsTurn ? "Cancelled" : "Skipped" }[phase] ?? "Stopping";
+    return request && [target, request.reason, request.message];
   },
   NEEDS_SEEN(_, event) {
     const { needs, notSelected } = event as EventOf<"NEEDS_SEEN">;
@@ -103,11 +107,18 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
   RETRY_REQUESTED: () => ["Waiting"],
 });
 
+const firstAttempt = (job: Status) => (job.opened as { attempt: number } | undefined)?.attempt ?? 1;
+
 /** A failed attempt is repeated while `retry` allows it. Attempts before a Retry WorkflowAction do not count. */
 export function retriedOrFailed(before: Status, event: object, reason?: unknown): Outcome {
-  const { retry, isEnding } = event as RetryFacts;
-  const first = (before.opened as { attempt: number } | undefined)?.attempt ?? 1;
-  const isRetried = retry && !isEnding && number(before.attempt) + 1 < first + retry.attempts;
+  const { retry, isEnding, noRetry } = event as RetryFacts;
+  const wasRejected = ((before.steps ?? []) as readonly Status[]).some((step) => step.reason === "GateStopped");
+  const isRetried =
+    retry &&
+    !isEnding &&
+    !noRetry &&
+    !wasRejected &&
+    number(before.attempt) + 1 < firstAttempt(before) + retry.attempts;
   return isRetried ? ["Queued", "BackingOff"] : ["Failed", reason as string | undefined];
 }
 
@@ -117,6 +128,21 @@ export const stepsFinished: Decide = (before, event) => {
   const isBad = steps.some(({ phase, continued }) => phase === "Cancelled" || (phase === "Failed" && !continued));
   return isBad || field(event, "reason") ? retriedOrFailed(before, event, field(event, "reason")) : ["Succeeded"];
 };
+
+/** The time for cleanup is paused exactly while the run is suspended. */
+export const suspensionSeen: Decide = (before, event) =>
+  has(before, "stopTime") && has(before, "pauseTime") !== field(event, "isSuspended") ? ["stays"] : undefined;
+
+const usedForCleanup = ({ stopTime, pauseTime }: Status, now: unknown) =>
+  Math.round(number(pauseTime ? parseTime(String(pauseTime)) : now) - number(parseTime(String(stopTime))));
+
+function checkSuspension({ before, event, after }: Move): string[] {
+  return claims({
+    "cleanup is paused while the run is suspended": has(after, "pauseTime") === field(event, "isSuspended"),
+    "a suspension takes no time from cleanup":
+      usedForCleanup(before, field(event, "now")) === usedForCleanup(after, field(event, "now")),
+  });
+}
 
 const turnSeen: Decide = (_, event) => {
   const { job, course, checksStatus, failedStep, value, message, ...turn } = event as TurnEvent;

@@ -20,6 +20,7 @@ import {
   retriedOrFailed,
   stepDecisions,
   stepsFinished,
+  suspensionSeen,
 } from "./turns.ts";
 
 const ends = ["Succeeded", "Failed", "Cancelled", "Skipped"];
@@ -50,8 +51,8 @@ function instancesSeen(_: Status, event: Move["event"]): Outcome {
     .sort((a, b) => String(a.completionTime).localeCompare(String(b.completionTime)));
   if (failed) return ["Failed", ["WorkspaceLost", "Superseded"].find((each) => each === failed.reason) ?? "JobFailed"];
   const ending = field(event, "ending") as { reason: string; message: string } | undefined;
-  if (ending && all.some(({ phase }) => ["Cancelled", "Skipped"].includes(phase)))
-    return ["Cancelled", ending.reason, ending.message];
+  if (all.some(({ phase, reason }) => phase === "Cancelled" || (phase === "Skipped" && reason !== "LeftOut")))
+    return ending ? ["Cancelled", ending.reason, ending.message] : ["Failed", "JobFailed"];
   return field(event, "outputs") ? ["Succeeded"] : ["Failed", "StatusTooLarge"];
 }
 
@@ -149,13 +150,14 @@ const stepActionRules: Oracle = {
     Stopping: {
       STEPS: (before, event) => stableJson(stepsOf(before)) !== stableJson(field(event, "steps")),
       STEPS_ENDED: (before) => !stepsOf(before).some(isActive),
+      SUSPENSION_SEEN: true,
     },
   },
   leadsTo: {
     DUE: ["Running"],
     STEPS: ["stays"],
     WORKSPACE_LOST: ["Failed"],
-    TIME_OUT: ({ before }) => [stepsOf(before).some(isActive) ? "Stopping" : "Failed"],
+    TIME_OUT: ["Stopping"],
     STEPS_ENDED: ({ before }) => [before.reason === "Timeout" ? "Failed" : "Cancelled"],
     CANCEL: ["Stopping"],
   },
@@ -164,6 +166,8 @@ const stepActionRules: Oracle = {
     const { before, after } = move;
     return claims({
       ...group(move),
+      "a step that has timed out records since when it cleans up":
+        has(after, "stopTime") === (after.phase === "Stopping" && after.reason === "Timeout"),
       "a step keeps its name": before.name === after.name,
       "no step of the Action outlives it": !hasEnded(after) || stepsOf(after).every(hasEnded),
       "it succeeds only by its steps": after.phase !== "Succeeded" || !stepsOf(after).some(isBad),
@@ -172,4 +176,7 @@ const stepActionRules: Oracle = {
   },
 };
 
-export const stepActionOracle = deciding({ ...stepDecisions, STEPS_FINISHED: stepsFinished }, stepActionRules);
+export const stepActionOracle = deciding(
+  { ...stepDecisions, STEPS_FINISHED: stepsFinished, SUSPENSION_SEEN: suspensionSeen },
+  stepActionRules,
+);

@@ -26,7 +26,10 @@ const jobsOf = (run: Status) => Object.values((run.jobs ?? {}) as Readonly<Recor
 const isActive = (member: Status) => ["Running", "Suspended", "Stopping"].includes(member.phase);
 
 const isBad = (member: Status) =>
-  (member.phase === "Failed" && member.continued !== true) || member.phase === "Cancelled";
+  (member.phase === "Failed" && member.continued !== true) ||
+  member.phase === "Cancelled" ||
+  (member.phase === "Skipped" &&
+    ["Stopped", "Terminated", "TimedOut", "InstanceFailed"].includes(String(member.reason)));
 const differs = (a: unknown, b: unknown) => stableJson(a) !== stableJson(b);
 
 const records = (status: Status) => (status.appliedActions ?? []) as readonly { readonly uid: string }[];
@@ -51,9 +54,14 @@ const specMarks = {
 /** Repeating a mark that changes no behaviour has no effect. */
 const marks = { SUSPEND: (before: Status) => !isSuspended(before), RESUME: isSuspended } as const;
 
-/** Cleanup jobs were not asked to end when the run was stopped. */
+/** Cleanup jobs were not asked to end when the run was stopped or timed out. */
 const cleansUp = (before: Status) =>
-  before.reason === "Stopped" && jobsOf(before).some((job) => !hasEnded(job) && job.phase !== "Stopping");
+  before.reason !== "Terminated" && jobsOf(before).some((job) => !hasEnded(job) && job.phase !== "Stopping");
+
+/** After a Stop, only the timeout limits the cleanup jobs, including those in called Workflows. */
+const needsLimit = (before: Status) =>
+  before.reason === "Stopped" &&
+  (cleansUp(before) || jobsOf(before).some((job) => isActive(job) && has(job, "workflowRunName")));
 
 const workspaceChanges: Readonly<Record<string, HandlesEvent>> = {
   WORKSPACE_WAITS: (before, event) =>
@@ -113,10 +121,10 @@ export const workflowRunOracle: Oracle = {
       STOP: (before) => !has(before, "shutdown"),
       TERMINATE: (before) => before.shutdown !== "Terminate",
       PARENT_ENDING: (before, event) =>
-        ({ Terminated: before.shutdown !== "Terminate", TimedOut: cleansUp(before) })[
+        ({ Terminated: before.shutdown !== "Terminate", TimedOut: needsLimit(before) })[
           reasonFromParent(before, event)
         ] === true,
-      TIME_OUT: cleansUp,
+      TIME_OUT: needsLimit,
       ...workspaceChanges,
     },
     Succeeded: { ...recording, RETRY: true },
@@ -137,8 +145,8 @@ export const workflowRunOracle: Oracle = {
     JOBS_ENDED: ["Failed"],
     SUPERSEDED: ["Stopping"],
     PARENT_ENDING: (move) =>
-      reasonFromParent(move.before, move.event) === "Stopped" ? ["Stopping"] : endsWithJobs(move),
-    TIME_OUT: endsWithJobs,
+      reasonFromParent(move.before, move.event) === "Terminated" ? endsWithJobs(move) : ["Stopping"],
+    TIME_OUT: ["Stopping"],
     STOP: ({ before }) => [before.phase === "Pending" ? "Failed" : "Stopping"],
     TERMINATE: endsWithJobs,
     RETRY: ["Running"],
@@ -162,6 +170,7 @@ export const workflowRunOracle: Oracle = {
       ...finished({ terminal: runEnds }, move, "Succeeded"),
       "a nested run ends in the same way as its parent":
         event.type !== "PARENT_ENDING" || after.reason === reasonFromParent(before, event),
+      "a timeout starts the time for cleanup jobs": event.type !== "TIME_OUT" || has(after, "stopTime"),
       "a superseded run can clean up": event.type !== "SUPERSEDED" || after.shutdown === "Stop",
       "no job outlives its run": !isEnd || jobs.every(hasEnded),
       "a run succeeds only by its jobs": after.phase !== "Succeeded" || (jobs.length > 0 && jobs.every(endedWell)),

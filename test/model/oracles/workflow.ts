@@ -20,6 +20,7 @@ import {
   retriedOrFailed,
   stepDecisions,
   stepsFinished,
+  suspensionSeen,
 } from "./turns.ts";
 
 const ends = ["Succeeded", "Failed", "Cancelled", "Skipped"];
@@ -159,7 +160,7 @@ const jobRules: Oracle = {
       WORKSPACE_REFUSED: true,
     },
     Suspended: { STEPS: stepsDiffer, ...always("CANCEL", "TIME_OUT", "WORKSPACE_LOST") },
-    Stopping: { STEPS: stepsDiffer, STEPS_ENDED: true },
+    Stopping: { STEPS: stepsDiffer, STEPS_ENDED: true, SUSPENSION_SEEN: true },
   },
   leadsTo: {
     INPUTS_RESOLVED: ["Queued"],
@@ -220,6 +221,7 @@ export const jobOracle = deciding(
   {
     ...jobDecisions({ waitsForResume: true }),
     STEPS_FINISHED: stepsFinished,
+    SUSPENSION_SEEN: suspensionSeen,
     STEPS_ENDED(before, event) {
       if (stepsOf(before).some(isActive)) return undefined;
       return isAsked(before) ? ["Cancelled"] : retriedOrFailed(before, event, before.reason);

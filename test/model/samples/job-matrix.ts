@@ -26,10 +26,15 @@ const samples: Samples<JobMatrixEvent> = {
   INSTANCES_SEEN: [
     instancesSeen({ phase: "Failed" }, { phase: "Running" }),
     instancesSeen({ phase: "Succeeded" }),
-    { ...instancesSeen({ phase: "Skipped" }, { phase: "Failed", continued: true }), outputs },
+    {
+      ...instancesSeen({ phase: "Skipped", reason: "LeftOut" }, { phase: "Failed", continued: true }),
+      outputs,
+      ending,
+    },
     { ...instancesSeen({ phase: "Succeeded" }), outputs, ending },
     { ...instancesSeen({ phase: "Succeeded" }, { phase: "Cancelled" }), outputs, ending },
-    { ...instancesSeen({ phase: "Skipped" }), ending },
+    { ...instancesSeen({ phase: "Skipped", reason: "TimedOut" }), ending },
+    { ...instancesSeen({ phase: "Succeeded" }, { phase: "Skipped", reason: "InstanceFailed" }), outputs },
     { ...instancesSeen({ phase: "Cancelled", reason: "Superseded" }), outputs, ending },
     { ...instancesSeen(failedAt(2, "WorkspaceLost"), failedAt(1, "StepFailed")), outputs },
   ],

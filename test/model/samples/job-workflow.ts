@@ -22,6 +22,7 @@ const samples: Samples<JobWorkflowEvent> = {
   CHILD_FAILED: [
     { type: "CHILD_FAILED", reason: "JobFailed", message, retry, now: at(9) },
     { type: "CHILD_FAILED", reason: "JobFailed", message, retry, isEnding: true, now: at(9) },
+    { type: "CHILD_FAILED", reason: "JobFailed", message, retry, noRetry: true, now: at(9) },
     { type: "CHILD_FAILED", outputs: { tests: "failed" }, reason: "JobFailed", message, now: at(9) },
     { type: "CHILD_FAILED", reason: "JobFailed", message, continued: true, now: at(9) },
   ],
@@ -36,7 +37,7 @@ export const jobWorkflowWalk: Walk = {
   starts: [
     restoreJobWorkflow({ phase: "Running", attempt: 1, collision: maxCollisions, matrix: { n: 1 }, workflowRunName }),
   ],
-  minimumPaths: 199,
+  minimumPaths: 204,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobWorkflowSnapshot;
     const { startTime, collision, continued, workflowRunName: name, reason, attempt = 1, opened } = context.status;

@@ -3,7 +3,7 @@ import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { type JobEvent, type JobSnapshot, restoreJob } from "#machines/job.ts";
 import { maxCollisions } from "#machines/step-status.ts";
 import { artifact, at, bucket, type Samples, type Walk } from "./samples.ts";
-import { jobTurnSamples, queueSamples } from "./turns.ts";
+import { jobTurnSamples, queueSamples, resumedRun, suspendedRun } from "./turns.ts";
 
 const message = "text for people";
 const retry = { attempts: 100, backoffMs: 0 };
@@ -39,6 +39,7 @@ const stages: readonly StepStatus[][] = [
   [step("test", "Cancelled", { reason: "Cancelled", message }), step("package", "Running")],
   [step("test", "Cancelled", { reason: "Cancelled", message }), step("package", "Succeeded")],
   [step("test", "Succeeded"), step("package", "Suspended")],
+  [step("test", "Failed", { reason: "GateStopped", message }), step("package", "Succeeded")],
 ];
 
 export const jobSamples: Samples<JobEvent> = {
@@ -73,6 +74,7 @@ export const jobSamples: Samples<JobEvent> = {
   WORKSPACE_MISSING: [{ type: "WORKSPACE_MISSING" }],
   NAME_TAKEN: [{ type: "NAME_TAKEN", message, now: at(3) }],
   WORKSPACE_REFUSED: [{ type: "WORKSPACE_REFUSED", reason: "ChildRefused", message, now: at(3) }],
+  SUSPENSION_SEEN: [suspendedRun, resumedRun],
   TIME_OUT: [{ type: "TIME_OUT", message, now: at(18) }],
 };
 
@@ -89,10 +91,12 @@ export const jobWalk: Walk = {
   minimumPaths: 346,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobSnapshot;
-    const { steps, reason, collision, artifacts, continued } = context.status;
+    const { steps, reason, collision, artifacts, continued, pauseTime, attempt = 1, opened } = context.status;
     return [
       value,
       continued,
+      pauseTime !== undefined,
+      value === "Queued" && attempt > (opened?.attempt ?? 1),
       steps?.map((each) => [each.phase, each.continued]),
       value === "Stopping" ? reason : undefined,
       bucket(collision, maxCollisions),

@@ -1,7 +1,7 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { ActionStepStatus, StepActionEvent, StepActionSnapshot } from "#machines/step-action.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
-import { turnSamples } from "./turns.ts";
+import { resumedRun, suspendedRun, turnSamples } from "./turns.ts";
 
 const message = "text for people";
 const completionTime = "2025-07-06T12:00:08.000000Z";
@@ -35,17 +35,24 @@ const samples: Samples<StepActionEvent> = {
   DUE: [{ type: "DUE", steps: ["test", "package"], now: at(1) }],
   STEPS: stages.map((steps) => ({ type: "STEPS", steps })),
   WORKSPACE_LOST: [{ type: "WORKSPACE_LOST", outputs: { tests: "failed" }, message, now: at(7) }],
-  TIME_OUT: [{ type: "TIME_OUT", outputs: { tests: "failed" }, message, now: at(7) }],
+  SUSPENSION_SEEN: [suspendedRun, resumedRun],
+  TIME_OUT: [{ type: "TIME_OUT", message, now: at(7) }],
   STEPS_ENDED: [{ type: "STEPS_ENDED", outputs: { tests: "failed" }, now: at(12) }],
   CANCEL: [{ type: "CANCEL" }],
 };
 
 export const stepActionWalk: Walk = {
   samples,
-  minimumPaths: 23,
+  minimumPaths: 21,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as StepActionSnapshot;
-    const { steps, continued, reason } = context.status;
-    return [value, steps?.map(({ phase }) => phase), continued, value === "Stopping" ? reason : undefined];
+    const { steps, continued, reason, pauseTime } = context.status;
+    return [
+      value,
+      steps?.map(({ phase }) => phase),
+      continued,
+      pauseTime !== undefined,
+      value === "Stopping" ? reason : undefined,
+    ];
   },
 };

@@ -22,6 +22,9 @@ export const retryRequested = { type: "RETRY_REQUESTED", endedAs: "Failed", runA
 const cancel = { type: "CANCEL", reason: "TimedOut", message, now: at(25) } as const;
 const cleanupJob = { ...cancel, allowsCleanup: true, checksStatus: true, value: true };
 
+export const suspendedRun = { type: "SUSPENSION_SEEN", isSuspended: true, now: at(26) } as const;
+export const resumedRun = { type: "SUSPENSION_SEEN", isSuspended: false, now: at(28) } as const;
+
 export const jobTurnSamples: Samples<JobTurnEvent> = {
   CANCEL: [
     cancel,
@@ -29,6 +32,8 @@ export const jobTurnSamples: Samples<JobTurnEvent> = {
     { ...cleanupJob, allowsCleanup: false },
     { ...cleanupJob, checksStatus: false },
     { ...cleanupJob, value: false },
+    { ...cleanupJob, value: false, trueWithoutStop: true },
+    { ...cleanupJob, isOutOfTime: true },
     { ...cleanupJob, reason: "Stopped", otherRequest: { reason: "TimedOut", message } },
   ],
   NEEDS_SEEN: [

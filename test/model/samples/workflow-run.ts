@@ -112,7 +112,7 @@ export const workflowRunSamples: Samples<WorkflowRunEvent> = {
 
 export const workflowRunWalk: Walk = {
   samples: workflowRunSamples,
-  minimumPaths: 557,
+  minimumPaths: 504,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as WorkflowRunSnapshot;
     const { jobs, reason, conditions, shutdown, suspended, observedSpecSuspend, appliedActions = [] } = context.status;

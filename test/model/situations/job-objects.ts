@@ -129,3 +129,5 @@ export function inPhases<Status extends { readonly phase: string }, Given, Event
     ]),
   );
 }
+
+export const suspension = (isSuspended: boolean) => ({ type: "SUSPENSION_SEEN", isSuspended, now }) as const;

@@ -18,6 +18,7 @@ import {
   ownedRun,
   planWith,
   podLost,
+  suspension,
   workspaceName,
 } from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";
@@ -189,10 +190,15 @@ testObservers("job", {
     ...phases(["Stopping"], see, {
       "the job may clean up"(status) {
         const cleansUp = status.stopTime !== undefined && some(status, "Succeeded", "Failed", "Cancelled");
-        return [{ plan }, !(cleansUp ? isOpen(status) : isActive(status)) && { type: "STEPS_ENDED", outputs, now }];
+        return [
+          { plan },
+          !(cleansUp ? isOpen(status) : isActive(status)) && { type: "STEPS_ENDED", outputs, now },
+          suspension(false),
+        ];
       },
-      "the files are lost, with attempts left": (status) => [
-        { plan: retrying, workspace: "Lost" },
+      "the files of a suspended run are lost, with attempts left": (status) => [
+        { plan: retrying, workspace: "Lost", context: { isSuspended: true } },
+        suspension(true),
         !isActive(status) && { type: "STEPS_ENDED", outputs, ...retry, now },
       ],
     }),
@@ -201,8 +207,8 @@ testObservers("job", {
 });
 
 test.each([
-  ["always()", { checksStatus: true, value: true }],
-  ["!cancelled()", { checksStatus: true, value: false }],
+  ["always()", { checksStatus: true, value: true, trueWithoutStop: true }],
+  ["!cancelled()", { checksStatus: true, value: false, trueWithoutStop: true }],
   ["always() && fromJSON('{')", { checksStatus: true }],
   ["true", { checksStatus: false }],
 ])("CANCEL reports if: %s when the run allows cleanup jobs", (condition, facts) => {

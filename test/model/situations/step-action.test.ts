@@ -3,7 +3,7 @@ import { actionSeen } from "#controllers/workflow-run/steps/action.ts";
 import { type ActionSeen, stepActionObservers } from "#controllers/workflow-run/steps/observe-action.ts";
 import { type StepActionEvent, stepActionMachine } from "#machines/step-action.ts";
 import type { ActionWork } from "#workflows/plan.ts";
-import { type Case, inPhases, now, podLost } from "./job-objects.ts";
+import { type Case, inPhases, now, podLost, suspension } from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";
 import { type StepObjects, stepPlan, stepSeen, stopping, turnCases } from "./step-cases.ts";
 
@@ -21,6 +21,11 @@ const some = ({ steps = [] }: StepStatus, ...wanted: string[]) => steps.some(({ 
 const finished = (status: StepStatus, more = {}): StepActionEvent | false =>
   !some(status, "Running", "Waiting") && { type: "STEPS_FINISHED", ...end, ...more };
 
+const hasOwnCleanup = (status: StepStatus) =>
+  status.reason === "Timeout" && some(status, "Succeeded", "Failed", "Cancelled");
+const ended = (status: StepStatus, cleansUp: boolean): StepActionEvent | false =>
+  !some(status, "Running") && !(cleansUp && some(status, "Waiting")) && { type: "STEPS_ENDED", ...end };
+
 const after =
   (ms: number) =>
   (status: StepStatus): Case<StepObjects, StepActionEvent> => [
@@ -29,7 +34,6 @@ const after =
     ms === 30_000 && {
       type: "TIME_OUT",
       message: "the step took longer than 30s",
-      ...(!some(status, "Running") && { ...end, continued: true }),
       now: now + ms,
     },
   ];
@@ -58,12 +62,13 @@ testObservers("step-action", {
       ],
     }),
     ...phases(["Stopping"], see, {
-      "the job continues": (status) => [{ plan }, !some(status, "Running") && { type: "STEPS_ENDED", ...end }],
-      "the job cleans up": (status) => [
-        { plan, job: stopping },
-        !some(status, "Running") &&
-          (status.reason === "Timeout" || !some(status, "Waiting")) && { type: "STEPS_ENDED", ...end },
+      "the job continues": (status) => [{ plan }, ended(status, hasOwnCleanup(status)), suspension(false)],
+      "the job cleans up in a suspended run": (status) => [
+        { plan, job: stopping, context: { isSuspended: true } },
+        ended(status, status.reason !== "Timeout" || hasOwnCleanup(status)),
+        suspension(true),
       ],
+      "the files are lost": (status) => [{ plan, workspace: "Lost" }, ended(status, false), suspension(false)],
     }),
   }),
   sentBy: { JOB_RETRIED: "the statechart of the job", STEPS: "the statecharts of the Action's steps" },

@@ -99,8 +99,8 @@ testObservers("step", {
       "the Run waits for another attempt": run(
         { phase: "Pending", attempt: 2, reason: "BackingOff", message: "soon" },
         { type: "CHILD_SEEN", startTime: timestamp(now - 999), attempt: 2, reason: "BackingOff", message: "soon" },
-        filesLost,
       ),
+      "the files are lost between two attempts": run({ phase: "Pending", attempt: 1 }, lost, { workspace: "Lost" }),
       "the job is stopping": run(undefined, { type: "CANCEL" }, { job: stopping }),
       "the Run is terminating": run(undefined, false, { spec: { termination: { mode: "Immediate" } } }),
       "the files are lost": run(undefined, lost, filesLost),

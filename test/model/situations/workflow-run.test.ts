@@ -102,7 +102,7 @@ const elapsed =
   (status) => {
     const time = (parseTime(status.startTime) ?? now) + ms;
     return situation({ run: timed, ...passTime(time) }, () => [
-      isLate && { type: "TIME_OUT", message: "the run took longer than 1m", outputs, now: time },
+      isLate && { type: "TIME_OUT", message: "the run took longer than 1m", now: time },
     ])(status);
   };
 

@@ -962,6 +962,10 @@ spec:
                   description: Time at which the run left the `Pending` phase.
                   type: string
                   format: date-time
+                stopTime:
+                  description: Time at which the run timed out. Only set while the run is stopping.
+                  type: string
+                  format: date-time
                 completionTime:
                   description: Time at which the run finished.
                   type: string
@@ -1113,7 +1117,11 @@ spec:
                         type: string
                         format: date-time
                       stopTime:
-                        description: Time at which the job was asked to stop. Cleanup steps have five minutes from this time.
+                        description: Time at which the job was asked to stop, plus the duration of later suspensions. Cleanup steps have five minutes from this time.
+                        type: string
+                        format: date-time
+                      pauseTime:
+                        description: Time since which a suspension has paused the time for cleanup.
                         type: string
                         format: date-time
                       completionTime:
@@ -1122,6 +1130,9 @@ spec:
                         format: date-time
                       continued:
                         description: True if the job failed, but continue-on-error prevents it from failing the run.
+                        type: boolean
+                      noRetry:
+                        description: True if work in the job's child WorkflowRun or Batch was rejected, stopped or replaced. No `retry` setting repeats such a job or its callers.
                         type: boolean
                       outputs:
                         description: Outputs of the job, which other jobs can read.
@@ -1309,7 +1320,7 @@ spec:
                               type: string
                               format: date-time
                       steps:
-                        description: "Status of each step of the job. Each item of the list can have these fields, which docs/reference/workflow-run.md describes: name, phase, attempt, collision, runName, exitCode, continued, outputs, reason, message, startTime, completionTime, title, warnings, gate, steps."
+                        description: "Status of each step of the job. Each item of the list can have these fields, which docs/reference/workflow-run.md describes: name, phase, attempt, collision, runName, exitCode, continued, outputs, reason, message, startTime, completionTime, stopTime, pauseTime, title, warnings, gate, steps."
                         x-kubernetes-preserve-unknown-fields: true
                 jobDetails:
                   description: Set if the jobs are too large for the status, in which case `jobs` is only a summary. `krt`, the console and the SDKs load the complete jobs automatically.

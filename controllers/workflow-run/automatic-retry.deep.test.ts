@@ -1,0 +1,93 @@
+/** `retry` repeats work after a failure, and never after a decision. */
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { RunStatus } from "#api/kinds/run.ts";
+import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
+import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
+
+let world: ActionWorld;
+beforeEach(async () => {
+  world = await new ActionWorld().start();
+});
+afterEach(() => world.stop());
+
+const retry = { attempts: 2, backoff: "30s" };
+const jobStatus = async (run = "ci") => (await world.status(run)).jobs?.a;
+
+/** Starts a job behind some levels of calls that all have `retry`. Returns the name of the job's run. */
+async function startBelow(depth: number, innermost: JobSpec): Promise<string> {
+  let a: JobSpec = { ...innermost, retry };
+  for (let level = 0; level < depth; level++) {
+    await world.plane.create(workflows, { metadata: { name: `level${level}`, namespace }, spec: { jobs: { a } } });
+    a = { uses: `level${level}`, retry };
+  }
+  await world.run("ci", { a });
+  await world.plane.elapse(2000);
+  let name = "ci";
+  for (let level = 0; level < depth; level++) name = (await jobStatus(name))?.workflowRunName ?? "";
+  return name;
+}
+
+const gate: JobSpec = { "runs-on": "bash", steps: [{ name: "gate", suspend: { duration: "1m" } }] };
+const exclusive: JobSpec = { ...gate, concurrency: { group: "prod", "cancel-in-progress": true } };
+const reject = (run: string) => world.ask(run, "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
+const cancelStep = (run: string) => world.finish(run, "a", "s", "Cancelled");
+
+test.each<[string, number, JobSpec, (run: string) => Promise<unknown>]>([
+  ["a rejected gate", 0, gate, reject],
+  ["a rejected gate", 2, gate, reject],
+  ["a cancelled step", 0, job(["s"]), cancelStep],
+  ["a cancelled step", 1, job(["s"]), cancelStep],
+  ["a stopped run", 2, gate, (run) => world.ask(run, "Stop")],
+  ["a terminated run", 1, gate, (run) => world.ask(run, "Terminate")],
+  ["a deleted run", 2, gate, (name) => world.plane.client.of(workflowRuns).delete({ name, namespace })],
+  ["a replaced job", 2, exclusive, () => world.run("newer", { a: exclusive })],
+])("%s behind %i calls is not retried", async (_, depth, innermost, decide) => {
+  await decide(await startBelow(depth, innermost));
+  await world.plane.elapse(5000);
+  expect(await jobStatus()).toMatchObject({ phase: "Failed", attempt: 1 });
+});
+
+test("an ordinary failure is retried at every level", async () => {
+  const inner = await startBelow(1, job(["s"]));
+  await world.finish(inner, "a", "s", "Failed");
+  await world.plane.elapse(31_000);
+  await world.finish(inner, "a", "s", "Failed");
+  expect(await jobStatus()).toMatchObject({ phase: "Queued", attempt: 2 });
+});
+
+test.each([
+  ["Stopped", () => world.ask("ci", "Stop")],
+  ["Terminated", () => world.ask("ci", "Terminate")],
+  ["Superseded", () => world.run("newer", { a: exclusive })],
+])("a job that is %s between two attempts is cancelled at once", async (reason, end) => {
+  await startBelow(0, { ...exclusive, steps: [step("s")] });
+  await world.finish("ci", "a", "s", "Failed");
+  await end();
+  await world.plane.elapse(1000);
+  expect(await jobStatus()).toMatchObject({ phase: "Cancelled", reason });
+  expect(await jobStatus()).not.toHaveProperty("nextAttemptTime");
+});
+
+test.each([0, 1])("a job starts again if its Pod is lost between the attempts of step %i", async (index) => {
+  await startBelow(0, { "runs-on": "bash", steps: ["s0", "s1"].map((name) => ({ ...step(name), retry })) });
+  if (index === 1) await world.finish("ci", "a", "s0");
+  const { client } = world.plane;
+  let run = await world.child("ci", "a", `s${index}`);
+  let [workspace] = (await client.of(persistentWorkspaces).list({ namespace })).items;
+  if (run === undefined || workspace === undefined) throw new Error("the step has not started");
+  const placed = { assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1 };
+  const statuses: RunStatus[] = [
+    { phase: "Scheduled", ...placed },
+    { phase: "Running", ...placed, attempt: 1 },
+    { phase: "Pending", assignmentEpoch: 1, attempt: 1 },
+  ];
+  for (const status of statuses) run = await client.of(runs).update({ ...run, status }, "status");
+  for (const phase of ["Bound", "Lost"] as const) {
+    const status = { phase, runtime: "bash", boundPod: "p", boundPodUID: "u", path: "/workspace/persistent/w" };
+    workspace = await client.of(persistentWorkspaces).update({ ...workspace, status }, "status");
+  }
+  await world.plane.elapse(1000);
+  expect(await jobStatus()).toMatchObject({ attempt: 2, attempts: [{ reason: "WorkspaceLost" }] });
+  expect((await client.of(runs).get(run.metadata)).spec.termination).toMatchObject({ mode: "Immediate" });
+});

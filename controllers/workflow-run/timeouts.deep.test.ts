@@ -1,0 +1,81 @@
+/** Cleanup runs after every kind of timeout, for a bounded time. */
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import { actions, workflows } from "#api/resources.ts";
+import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
+
+let world: ActionWorld;
+beforeEach(async () => {
+  world = await new ActionWorld().start();
+});
+afterEach(() => world.stop());
+
+const minute = 60_000;
+const locked: StepSpec[] = [step("work"), step("more"), { ...step("unlock"), if: "failure() && cancelled()" }];
+const gate: JobSpec = { "runs-on": "bash", steps: [{ name: "gate", suspend: {} }] };
+const notify = job(["s"], { needs: ["a"], if: "always()" });
+const jobStatus = async (id: string, run = "ci") => (await world.status(run)).jobs?.[id];
+
+const timedOut = {
+  "a job": {
+    spec: { steps: locked, timeout: "1m" },
+    status: () => jobStatus("a"),
+    cancel: (name: string) => world.finish("ci", "a", name, "Cancelled"),
+  },
+  "an Action": {
+    spec: { steps: [{ name: "use", uses: "locked", timeout: "1m" }] },
+    status: async () => (await jobStatus("a"))?.steps?.[0],
+    cancel: (name: string) => world.finishInner("ci", "a", "use", name, "Cancelled"),
+  },
+};
+
+test.each(Object.entries(timedOut))(
+  "%s that times out has five minutes to clean up, not counting a suspension",
+  async (_, { spec, status, cancel }) => {
+    const phases = async () => (await status())?.steps?.map(({ phase }) => phase);
+    await world.plane.create(actions, { metadata: { name: "locked", namespace }, spec: { steps: locked } });
+    await world.run("ci", { a: { "runs-on": "bash", ...spec } });
+    await world.plane.elapse(2 * minute);
+    await world.ask("ci", "Suspend");
+    await cancel("work");
+    await world.plane.elapse(10 * minute);
+    await world.ask("ci", "Resume");
+    await world.plane.elapse(4 * minute - 1000);
+    expect(await phases()).toEqual(["Cancelled", "Skipped", "Running"]);
+    await world.plane.elapse(2000);
+    expect(await phases()).toEqual(["Cancelled", "Skipped", "Stopping"]);
+    await cancel("unlock");
+    expect(await status()).toMatchObject({ phase: "Failed", reason: "Timeout" });
+  },
+);
+
+test("after the run's timeout, a cleanup job has five minutes from the end of its needs", async () => {
+  await world.run("ci", { a: job(["s"]), notify }, { timeout: "1m" });
+  await world.plane.elapse(7 * minute);
+  await world.finish("ci", "a", "s", "Cancelled");
+  await world.plane.elapse(5 * minute - 1000);
+  expect(await jobStatus("notify")).toMatchObject({ phase: "Running" });
+  await world.plane.elapse(2000);
+  expect(await jobStatus("notify")).toMatchObject({ phase: "Stopping" });
+  await world.finish("ci", "notify", "s", "Cancelled");
+  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "TimedOut" });
+});
+
+test.each([false, true])("a cleanup job sees that the run timed out (suspended: %s)", async (suspend) => {
+  const jobs = { a: gate, notify: { ...notify, if: "always() && run.reason == 'TimedOut'" } };
+  await world.run("ci", jobs, { timeout: "1m", suspend });
+  await world.plane.elapse(2 * minute);
+  expect(await jobStatus("notify")).toMatchObject({ phase: "Running" });
+});
+
+test.each([false, true])("the timeout bounds the cleanup of a called Workflow (stopped: %s)", async (isStopped) => {
+  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs: { a: gate, notify } } });
+  await world.run("ci", { call: { uses: "inner" } }, { timeout: "1m" });
+  await world.plane.elapse(2000);
+  const child = (await jobStatus("call"))?.workflowRunName ?? "";
+  if (isStopped) await world.ask("ci", "Stop");
+  await world.plane.elapse(5 * minute);
+  expect(await jobStatus("notify", child)).toMatchObject({ phase: "Running" });
+  await world.plane.elapse(minute);
+  expect(await jobStatus("notify", child)).toMatchObject({ phase: "Stopping", reason: "TimedOut" });
+});
