@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from "commander";
+import { InvalidArgumentError, Option } from "commander";
 import { isFromArchive } from "#api/archive-api.ts";
 import { causeIn } from "#api/causes.ts";
 import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
@@ -30,6 +30,7 @@ interface Flags extends ClusterFlags {
   readonly failedItems?: true;
   readonly job?: string;
   readonly allJobs?: true;
+  readonly dryRun?: true;
   readonly set?: Readonly<Record<string, string>>;
   readonly timeout?: number;
   readonly wait: boolean;
@@ -101,6 +102,7 @@ const verbs: readonly Verb[] = [
     appliesTo: ({ status }) => status?.phase === "Failed",
     examples: [
       ["Retry the failed jobs", "workflow retry ci-x7k2p"],
+      ["Show which jobs would run again", "workflow retry ci-x7k2p --dry-run"],
       ["Retry only the failed items of a batch job", "workflow retry ci-x7k2p --failed-items"],
       ["Retry with a different input value", "workflow retry ci-x7k2p --set region=south"],
       [
@@ -155,6 +157,7 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       command.option("--restart-successful", "also rerun the selected jobs that succeeded");
       command.option("--failed-items", "in batch jobs, run only the items that failed or did not finish");
       command.option("--set <name=value>", "change the value of an input (repeatable)", pairs);
+      command.addOption(new Option("--dry-run", "only show which jobs would run again").conflicts("output"));
     }
     if (verb.options.includes("message")) command.option("--message <text>", "reason for stopping");
     command.action(async (names: string[], flags: Flags) => {
@@ -212,6 +215,11 @@ async function act(
   const after: WorkflowRun[] = [];
   const code = await forEachName(workflowRuns, names, cluster, async (name) => {
     try {
+      if (flags.dryRun) {
+        const { dryRunRetry } = await import("../cluster/retry-dry-run.ts");
+        env.out.write(`${printable(await dryRunRetry(name, parameters?.retry, cluster))}\n`);
+        return undefined;
+      }
       const request = { namespace, name, action, ...(parameters && { parameters }) };
       const options = { wait: flags.wait, signal, ...(flags.timeout !== undefined && { timeoutMs: flags.timeout }) };
       const done = await performAction(request, { client, clock, random }, options);

@@ -22,6 +22,10 @@ test("a real agent's sweep keeps an archived run's data, and krt retries that ru
   const stored = () => globSync("**/artifacts/app.txt", { cwd: dirname(kubeconfig) });
   await expect.poll(stored, { timeout: 90_000, interval: 500 }).toHaveLength(1);
 
+  expect(await krtHere(kubeconfig, ["workflow", "retry", "kept", "--dry-run"])).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("will run again ("),
+  });
   expect(await krtHere(kubeconfig, ["workflow", "retry", "kept"])).toMatchObject({ code: 0 });
   const { status } = await cluster.until(workflowRuns, "kept", (run) => run.status?.completionTime !== undefined);
   expect(status).toMatchObject({ attempt: 2, jobs: { build: failed.status?.jobs?.build, deploy: { attempt: 2 } } });

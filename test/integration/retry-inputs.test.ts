@@ -24,12 +24,27 @@ test("krt workflow retry --set rejects an invalid value, explains what is valid,
   expect((await cluster.client.of(workflowActions).list({ namespace })).items).toEqual([]);
 });
 
+test("krt workflow retry --dry-run names the jobs or the rejection, and creates no action", async () => {
+  await cluster.workflowFinished("regions");
+  expect(await krt("retry", "regions", "--dry-run", ...wider, "--set", 'regions=["north","east"]')).toMatchObject({
+    code: 0,
+    out: "If you retry WorkflowRun regions, 2 jobs will run again (deploy.1 and report); no longer in the matrix: deploy.1\n",
+  });
+  expect(await krt("retry", "regions", "--dry-run", "--job", "absent")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("NothingToRetry"),
+  });
+  expect((await cluster.client.of(workflowActions).list({ namespace })).items).toEqual([]);
+});
+
 test("krt workflow retry --set runs only new matrix instances and the jobs that used the value", async () => {
   const before = await cluster.workflowFinished("regions");
   const retried = await krt("retry", "regions", ...wider, "--set", 'regions=["north","east"]');
   expect(retried).toMatchObject({
     code: 0,
-    out: expect.stringContaining("was restarted: 2 jobs will run again; no longer in the matrix: deploy.1"),
+    out: expect.stringContaining(
+      "was restarted: 2 jobs will run again (deploy.1 and report); no longer in the matrix: deploy.1",
+    ),
     err: "",
   });
   const after = await cluster.until(workflowRuns, "regions", ({ status }) => status?.phase === "Succeeded");
