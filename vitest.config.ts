@@ -30,7 +30,7 @@ const deep = [
   "controllers/workflow-run/{advance,cleanup,github,left-behind}",
   "controllers/workflow-run/actions/{cost,outcomes,retry,retry-scenarios,storms,used-workflows}",
   "controllers/workflow-run/concurrency/groups",
-  "controllers/workflow-schedule/{controller,edits}",
+  "controllers/workflow-schedule/{controller,edits,entries}",
   "extension-api/logs/{follow,leak,shared-lines}",
   "extension-api/pod-logs/shared-stream",
   "gateway/{openapi,server}",

@@ -29,8 +29,10 @@ export const labels = {
   job: "workflows.kruntimes.io/job",
   step: "workflows.kruntimes.io/step",
   attempt: "workflows.kruntimes.io/attempt",
-  /** On a WorkflowRun that `on.schedule` started, the index of the schedule entry. */
+  /** On a WorkflowRun that `on.schedule` started, the index that the schedule entry had at that time. */
   schedule: "workflows.kruntimes.io/schedule",
+  /** On a WorkflowRun that `on.schedule` started, the `id` of its entry in the Workflow's `status.schedules`. */
+  scheduleId: "workflows.kruntimes.io/schedule-id",
   actor: "workflows.kruntimes.io/actor",
   action: "workflows.kruntimes.io/action",
   creator: "workflows.kruntimes.io/creator",
@@ -68,6 +70,8 @@ export const annotations = {
   archiveAware: "kruntimes.io/archive-aware",
   /** On a WorkflowRun that the controller has recreated, the UID of the archived run. Only `status.restoredFrom` is proof of that. */
   restoredFrom: "kruntimes.io/restored-from",
+  /** On a WorkflowRun that its schedule entry replaces, `UID/ATTEMPT/TIME`. It stops that attempt. */
+  replaced: "kruntimes.io/replaced",
   /** On a Runtime Pod, the time at which it stopped accepting new work (RFC 3339). */
   draining: "kruntimes.io/draining",
   /** Set to `true` on a Runtime Pod that is draining only because its node is cordoned. */

@@ -83,7 +83,7 @@ export function childWorkflowRunName(id: JobAttemptIdentity): string {
 }
 
 /** Returns the name of the WorkflowRun that an `on.schedule` entry starts at the given time, in milliseconds since the epoch. */
-export function scheduledRunName(workflow: string, entry: number, time: number): string {
+export function scheduledRunName(workflow: string, entry: number | string, time: number): string {
   return hashed([workflow.slice(0, 40), `${time / 60_000}`], ["schedule", workflow, entry, time]);
 }
 

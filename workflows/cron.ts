@@ -28,7 +28,8 @@ export function parseCron(cron: string, timezone: string): Cron {
   if (cron.includes(":")) throw new RangeError("a colon is not allowed");
   const pattern = split(cron).map((text, index) => normalizeSteps(text, fields[index]));
   // sloppyRanges allows a step after a single value, as in 20/15.
-  return new Cron(pattern.join(" "), { timezone, mode: "5-part", sloppyRanges: true });
+  // fixedTimeRule keeps a change of the clocks from skipping or repeating a listed time, as in 30 2,14 * * *.
+  return new Cron(pattern.join(" "), { timezone, mode: "5-part", sloppyRanges: true, fixedTimeRule: "no-wildcard" });
 }
 
 /** Rewrites the steps that the library reads differently from a CronJob. */

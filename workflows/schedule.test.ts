@@ -13,6 +13,14 @@ test("times follow the time zone, and occur once a day even when the clocks chan
 });
 
 test.each([
+  ["30 2,14 * * *", "03-29T00:00", "03-29T01:00"],
+  ["30 2,14 * * *", "10-25T00:30", "10-25T13:30"],
+  ["30 * * * *", "10-25T00:30", "10-25T01:30"],
+])("when the clocks change, the time of %s after %s is %s", (cron, after, next) => {
+  expect(nextTime({ cron, timeZone: "Europe/Berlin" }, at(after))).toBe(at(next));
+});
+
+test.each([
   [{ cron: "* * * * *" }, "06-06T10:20"],
   [{ cron: "0 9 * * 1-5" }, "06-05T09:00"],
   [{ cron: "0 * * * *", startingDeadlineSeconds: 1300 }, "06-06T10:00"],

@@ -64,11 +64,36 @@ export const ActionSpec = Type.Object(
 export type ActionSpec = Static<typeof ActionSpec>;
 
 const ObservedSchedule = Type.Object({
+  id: Type.Optional(
+    Type.String({
+      description:
+        "Identity of the entry, which stays the same when the entry is moved or edited. Its runs have this value in the label `workflows.kruntimes.io/schedule-id`.",
+      maxLength: 63,
+    }),
+  ),
+  initialIndex: Type.Optional(
+    Type.Integer({
+      description:
+        "Index of the entry when the Workflow was created, or when kruntimes was upgraded from 0.2.0. It identifies the runs that have no ID label. Absent for entries that were added later.",
+      minimum: 0,
+    }),
+  ),
   cron: Type.String({ description: "Cron expression of the schedule entry.", maxLength: 256 }),
   hash: Type.String({ description: "Hash of the schedule entry, which is used to detect edits.", maxLength: 64 }),
-  since: Time(
-    "Time at which the schedule entry was added or last edited. Scheduled times before this time do not start a run.",
+  inputsHash: Type.Optional(
+    Type.String({
+      description: "Hash of the entry's inputs, which is used to recognize an edited entry.",
+      maxLength: 64,
+    }),
   ),
+  concurrencyPolicy: Type.Optional(
+    Type.String({
+      description: "Concurrency policy of the entry, which is used to recognize an edited entry.",
+      maxLength: 16,
+    }),
+  ),
+  lastScheduleTime: Type.Optional(Time("Most recent scheduled time for which the entry started a run.")),
+  since: Time("Only scheduled times after this time start a run. It is set when the entry is added or edited."),
 });
 export type ObservedSchedule = Static<typeof ObservedSchedule>;
 

@@ -1,5 +1,6 @@
 import { parseDuration } from "#api/duration.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { replacedAt } from "#api/replaced-run.ts";
 import { parseTime } from "#api/time.ts";
 import type { PassTime } from "#kube/pass-time.ts";
 import { sumOfJobs } from "#machines/derive.ts";
@@ -25,7 +26,7 @@ export const specObservers: Observers<typeof workflowRunMachine, RunSeen> = {
   SPEC_SUSPEND: ({ run, honoursDeprecated, now }) =>
     run.spec.suspend ? { startupOnly: !honoursDeprecated, now } : undefined,
   SPEC_RESUME: ({ run, honoursDeprecated, now }) => (honoursDeprecated && !run.spec.suspend ? { now } : undefined),
-  STOP: (seen, status) => specShutdown("Stop", seen, status),
+  STOP: (seen, status) => specShutdown("Stop", seen, status) ?? replacement(seen),
   TERMINATE(seen, status) {
     const request = specShutdown("Terminate", seen, status);
     return request && { ...request, ...outputsSoFar(seen, status) };
@@ -154,6 +155,10 @@ function specShutdown(shutdown: Shutdown, { run, honoursDeprecated, now }: RunSe
   if (!honoursDeprecated || run.spec.shutdown !== shutdown || status.observedSpecShutdown === shutdown)
     return undefined;
   return { message: `spec.shutdown is set to ${shutdown}`, bySpec: true as const, now };
+}
+
+function replacement({ run, now }: RunSeen) {
+  return replacedAt(run) === undefined ? undefined : { message: "replaced by the next run of its schedule", now };
 }
 
 /** Describes the jobs that are waiting for their workspaces. The status never names the Pod. */

@@ -1,28 +1,33 @@
 import { findCondition } from "#api/conditions.ts";
 import { jsonEqual } from "#api/json.ts";
-import type { Workflow, WorkflowSpec, WorkflowStatus } from "#api/kinds/workflow.ts";
+import type { Workflow, WorkflowStatus } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { keyOf } from "#api/meta.ts";
+import { labelValue } from "#api/names.ts";
+import { replacedAnnotation } from "#api/replaced-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { clip } from "#api/text.ts";
-import { timestamp } from "#api/time.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
-import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
+import { isIgnoredAfterRestore } from "#api/restored.ts";
+import { isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
+import { createSummaryClient } from "#kube/client.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { after, asError, done, type Outcome } from "#kube/outcome.ts";
+import { after, asError, done, type Outcome, retry } from "#kube/outcome.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
-import { plainTriggers, type Schedule } from "#workflows/plain/triggers.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { nextTime } from "#workflows/schedule.ts";
-import { upcomingTimes } from "#workflows/upcoming.ts";
-import { decide } from "./decide.ts";
+import { buildRun, type Decision, decide, type Entry } from "./decide.ts";
+import { observeSchedules } from "./observed.ts";
+import { progressStatus, scheduleStatus } from "./status.ts";
 
 /** Timers do not follow the wall clock when the clock is set or the machine sleeps. */
 const longestWaitMs = 600_000;
+
+/** How often a postponed start or removal is checked again. The end of a run triggers a check at once. */
+const recheckMs = 15_000;
 
 /** Starts the runs of Workflows with `on.schedule`, and reports the next scheduled time. */
 export function createWorkflowSchedule(deps: ControllerDeps, informers: Informers): Controller {
@@ -34,40 +39,81 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
       controller.enqueue(keyOf(next));
   });
   informers.workflowRuns.onChange((old, next) => {
-    if (old?.metadata.labels?.[labels.schedule] === undefined || old.status?.phase === next?.status?.phase) return;
-    controller.enqueue(`${old.metadata.namespace}/${old.spec.workflowRef?.name}`);
+    const run = next ?? old;
+    if (run?.metadata.labels?.[labels.schedule] === undefined || old?.status?.phase === next?.status?.phase) return;
+    controller.enqueue(`${run.metadata.namespace}/${run.spec.workflowRef?.name}`);
   });
 
   async function reconcile(key: string): Promise<Outcome> {
-    const workflow = informers.workflows.get(key);
+    const now = clock.now();
+    const workflow = await readWorkflow(key, now);
     if (workflow === undefined) return done;
     const valid = validityOf(workflow);
     if (valid === "False") await report(workflow, {});
     if (valid !== "True") return done;
-    const { schedule } = plainTriggers(workflow.spec);
-    const now = clock.now();
-    let last = 0;
-    let maxWaitMs = longestWaitMs;
-    for (const entry of schedule.entries()) {
-      const { remove, start } = decide(workflow, entry, informers.workflowRuns.byIndex("workflow", key), now);
-      for (const run of remove) {
-        const { uid, resourceVersion } = run.metadata;
-        const isHistory = hasEnded(run.status?.phase);
-        // A Retry that the cache has not seen yet would make the archived record outdated.
-        const preconditions = isHistory && deps.archive ? { uid, resourceVersion } : { uid };
-        if (isHistory && isHeld(deps, informers, run)) maxWaitMs = holdRecheckMs;
-        else await orNothing(client.of(workflowRuns).delete(run.metadata, { preconditions }));
-      }
-      if (start === undefined) continue;
-      await create(workflow, start.run);
-      last = Math.max(last, start.time);
+    const entries = await entriesOf(workflow, now);
+    const expired = entries.flatMap((entry) => plan(entry, cachedRuns(workflow), now).remove);
+    // A failure must not block the other entries, the record of their runs, or a removal that frees quota.
+    const results = await Promise.allSettled(entries.map((entry) => startOrStop(entry, now)));
+    const decisions = results.map((result) => (result.status === "fulfilled" ? result.value : undefined));
+    const errors: unknown[] = results.flatMap((result) => (result.status === "rejected" ? [result.reason] : []));
+    const fields = { ...scheduleStatus(workflow.spec, now), ...progressStatus(workflow, entries, decisions) };
+    await report(workflow, fields).catch((error: unknown) => errors.push(error));
+    await removeRuns(expired).catch((error: unknown) => errors.push(error));
+    const waitMs = Math.min(
+      decisions.some((decision) => decision?.isWaiting) ? recheckMs : longestWaitMs,
+      ...entries.flatMap(({ spec }) => nextTime(spec, now) ?? []).map((time) => Math.max(0, time - clock.now())),
+    );
+    if (errors.length > 0) return retry(errors[0], waitMs);
+    return entries.length === 0 ? done : after(waitMs, "the next scheduled time");
+  }
+
+  /** Asks the API server if there is anything to do, because the cache can miss an edit, a deletion or a recorded time. */
+  async function readWorkflow(key: string, now: number): Promise<Workflow | undefined> {
+    const cached = informers.workflows.get(key);
+    if (cached === undefined || validityOf(cached) !== "True") return cached;
+    const decisions = (await entriesOf(cached, now)).map((entry) => plan(entry, cachedRuns(cached), now));
+    const hasWork = decisions.some((decision) => startsOrStops(decision) || decision.remove.length > 0);
+    return hasWork ? orNothing(client.of(workflows).get(cached.metadata)) : cached;
+  }
+
+  function cachedRuns(workflow: Workflow): readonly WorkflowRun[] {
+    return informers.workflowRuns.byIndex("workflow", keyOf(workflow));
+  }
+
+  async function liveRuns({ metadata: { name, namespace = "" } }: Workflow): Promise<WorkflowRun[]> {
+    const labelSelector = `${labels.workflow}=${labelValue(name)},${labels.schedule}`;
+    const { items } = await createSummaryClient(client.transport).of(workflowRuns).list({ namespace, labelSelector });
+    return items.filter((run) => run.spec.workflowRef?.name === name && !isIgnoredAfterRestore(run));
+  }
+
+  /** Like {@link decide}, but keeps the runs that the archive still needs. */
+  function plan(entry: Entry, runs: readonly WorkflowRun[], now: number): Decision {
+    const decision = decide(entry, runs, now);
+    const remove = decision.remove.filter((run) => !isHeld(deps, informers, run));
+    return { ...decision, remove, isWaiting: decision.isWaiting || remove.length < decision.remove.length };
+  }
+
+  async function startOrStop(entry: Entry, now: number): Promise<Decision> {
+    const { workflow, spec } = entry;
+    let decision = plan(entry, cachedRuns(workflow), now);
+    // The cache can miss a run that was just created or retried.
+    if (startsOrStops(decision) && (spec.concurrencyPolicy ?? "Allow") !== "Allow")
+      decision = plan(entry, await liveRuns(workflow), now);
+    for (const run of decision.stop) {
+      const metadata = { uid: run.metadata.uid, annotations: replacedAnnotation(run, now) };
+      await orNothing(client.of(workflowRuns).patch(run.metadata, { metadata }));
     }
-    await report(workflow, {
-      ...scheduleStatus(workflow.spec, now),
-      ...(last > 0 && { lastScheduleTime: timestamp(last) }),
-    });
-    const waits = schedule.flatMap((entry) => nextTime(entry, now) ?? []).map((time) => time - clock.now());
-    return waits.length === 0 ? done : after(Math.min(maxWaitMs, ...waits), "the next scheduled time");
+    if (decision.start !== undefined) await create(workflow, buildRun(entry, decision.start));
+    return decision;
+  }
+
+  async function removeRuns(runs: readonly WorkflowRun[]): Promise<void> {
+    for (const { metadata } of runs) {
+      // The version protects a run that has been retried since it was read.
+      const preconditions = { uid: metadata.uid, resourceVersion: metadata.resourceVersion };
+      await orNothing(client.of(workflowRuns).delete(metadata, { preconditions }));
+    }
   }
 
   /** Replaces the schedule fields of the status, and writes the status if it has changed. */
@@ -100,19 +146,12 @@ function validityOf({ metadata, status }: Workflow): string | undefined {
   return isCurrent ? valid?.status : undefined;
 }
 
-/** Returns the status fields that show the schedule of a valid Workflow. `now` is in milliseconds since the epoch. */
-function scheduleStatus(spec: WorkflowSpec, now: number): Pick<WorkflowStatus, "schedule" | "nextScheduleTime"> {
-  const entries = plainTriggers(spec).schedule;
-  if (entries.length === 0) return {};
-  const [next] = upcomingTimes(spec, now, 1);
-  return {
-    schedule: clip(entries.map(describeEntry).join("; "), 1024),
-    // kubectl prints this value unchanged, and scheduled times are whole minutes.
-    ...(next !== undefined && { nextScheduleTime: new Date(next).toISOString().replace(".000Z", "Z") }),
-  };
+async function entriesOf(workflow: Workflow, now: number): Promise<Entry[]> {
+  const schedules = await observeSchedules(workflow, async () => now);
+  return plainTriggers(workflow.spec).schedule.flatMap((spec, index) => {
+    const status = schedules[index];
+    return status === undefined ? [] : { workflow, index, spec, status };
+  });
 }
 
-function describeEntry({ cron, timezone, timeZone = timezone, suspend }: Schedule): string {
-  const notes = [...(timeZone === undefined ? [] : [timeZone]), ...(suspend ? ["suspended"] : [])];
-  return notes.length === 0 ? cron : `${cron} (${notes.join(", ")})`;
-}
+const startsOrStops = ({ start, stop }: Decision): boolean => start !== undefined || stop.length > 0;

@@ -1,4 +1,4 @@
-/** Decides what one `on.schedule` entry requires now, following the rules of a CronJob. This module is pure. */
+/** Decides what one `on.schedule` entry requires now. This module is pure. Times are in milliseconds since the epoch. */
 
 import { scheduleSubmitter } from "#api/identity.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
@@ -6,53 +6,124 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { labelValue, scheduledRunName } from "#api/names.ts";
+import { replacedAt } from "#api/replaced-run.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
 import { dueTime } from "#workflows/schedule.ts";
-import { findObserved } from "./observed.ts";
+import type { EntryStatus } from "./observed.ts";
+
+/** How long a new run waits for the cleanup of a replaced run. A cleanup that hangs must not block the schedule. */
+const maxCleanupWaitMs = 300_000;
+
+/** The API server can commit a create request this long after it was sent. That would recreate a run that was deleted. */
+const minLifetimeMs = 60_000;
+
+export interface Entry {
+  readonly workflow: Workflow;
+  readonly index: number;
+  readonly spec: Schedule;
+  readonly status: EntryStatus;
+}
 
 export interface Decision {
-  /** Runs that exceed the history limit or are being replaced. */
+  /** The scheduled time to start a run for. The run's name is derived from it, so the run cannot be created twice. */
+  readonly start?: number;
+  /** Active runs that are being replaced. */
+  readonly stop: readonly WorkflowRun[];
+  /** Finished runs that were replaced or exceed the history limit. */
   readonly remove: readonly WorkflowRun[];
-  /**
-   * `time` is the scheduled time, in milliseconds since the epoch. The run's name is derived from it, so the run cannot be
-   * created twice.
-   */
-  readonly start?: { readonly run: New<WorkflowRun>; readonly time: number };
+  /** Whether a start or a removal is postponed. */
+  readonly isWaiting: boolean;
 }
 
 /** @param runs all runs of the Workflow */
-export function decide(
-  workflow: Workflow,
-  [index, entry]: [number, Schedule],
-  runs: readonly WorkflowRun[],
-  now: number,
-): Decision {
-  const { metadata, status } = workflow;
-  const { concurrencyPolicy, successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1, inputs } = entry;
-  const created = (run: WorkflowRun) => parseTime(run.metadata.creationTimestamp) ?? 0;
-  const own = runs
-    .filter((run) => run.metadata.labels?.[labels.schedule] === `${index}`)
-    .sort((a, b) => created(b) - created(a));
-  const beyond = (phase: string, limit: number) => own.filter((run) => run.status?.phase === phase).slice(limit);
-  const remove = [...beyond("Succeeded", successfulJobsHistoryLimit), ...beyond("Failed", failedJobsHistoryLimit)];
-  const since = parseTime(findObserved(workflow, entry)?.since ?? metadata.creationTimestamp) ?? now;
-  const time = dueTime(entry, Math.max(since, parseTime(status?.lastScheduleTime) ?? 0), now);
-  if (time === undefined || entry.suspend) return { remove };
-  const name = scheduledRunName(metadata.name, index, time);
-  const active = own.filter((run) => !hasEnded(run.status?.phase) && run.metadata.name !== name);
-  if (concurrencyPolicy === "Forbid" && active.length > 0) return { remove };
-  const run: New<WorkflowRun> = {
-    metadata: {
-      name,
-      namespace: metadata.namespace ?? "",
-      annotations: { [annotations.submitter]: scheduleSubmitter },
-      labels: { [labels.workflow]: labelValue(metadata.name), [labels.schedule]: `${index}` },
-    },
-    spec: { workflowRef: { name: metadata.name }, ...(inputs && { inputs }) },
-  };
-  const replaced = concurrencyPolicy === "Replace" ? active : [];
-  // Removing a run that exists but is not recorded yet would cause it to be started again.
-  return { remove: [...remove.filter((old) => old.metadata.name !== name), ...replaced], start: { run, time } };
+export function decide(entry: Entry, runs: readonly WorkflowRun[], now: number): Decision {
+  const own = runs.filter((run) => belongsTo(entry.status, run));
+  const time = pendingTime(entry, own, now);
+  const name = time === undefined ? undefined : runName(entry, time);
+  // Until the status records the time, only the runs show that it has started or has replaced another run.
+  const isNeeded = (run: WorkflowRun) => time !== undefined && (run.metadata.name === name || wasReplaced(run));
+  const expired = expiredRuns(entry.spec, own);
+  const remove = expired.filter((run) => !isNeeded(run) && now >= createdAt(run) + minLifetimeMs);
+  const decision = { stop: [], remove, isWaiting: remove.length < expired.length };
+  if (time === undefined) return decision;
+  const blocking = own.some((run) => run.metadata.name === name) ? [] : blockingRuns(entry.spec, own, now);
+  if (blocking.length === 0) return { ...decision, start: time };
+  const replaces = entry.spec.concurrencyPolicy === "Replace";
+  return { stop: blocking.filter((run) => replaces && replacedAt(run) === undefined), remove, isWaiting: true };
 }
+
+/** Builds the entry's run for a scheduled time. */
+export function buildRun(entry: Entry, time: number): New<WorkflowRun> {
+  const { name, namespace = "" } = entry.workflow.metadata;
+  const { inputs } = entry.spec;
+  return {
+    metadata: {
+      name: runName(entry, time),
+      namespace,
+      annotations: { [annotations.submitter]: scheduleSubmitter },
+      labels: {
+        [labels.workflow]: labelValue(name),
+        [labels.schedule]: `${entry.index}`,
+        [labels.scheduleId]: entry.status.id,
+      },
+    },
+    spec: { workflowRef: { name }, ...(inputs && { inputs }) },
+  };
+}
+
+/** Release 0.2.0 derived the name from the index. The same name prevents a second run during an upgrade or a rollback. */
+const runName = ({ workflow, status }: Entry, time: number): string =>
+  scheduledRunName(workflow.metadata.name, status.initialIndex ?? status.id, time);
+
+function belongsTo({ id, initialIndex }: EntryStatus, { metadata }: WorkflowRun): boolean {
+  const { [labels.scheduleId]: runId, [labels.schedule]: index } = metadata.labels ?? {};
+  return runId === undefined ? Number(index) === initialIndex : runId === id;
+}
+
+/** Returns the latest scheduled time that still needs a run. */
+function pendingTime({ spec, status }: Entry, own: readonly WorkflowRun[], now: number): number | undefined {
+  if (spec.suspend) return undefined;
+  const since = Math.max(parseTime(status.since) ?? now, parseTime(status.lastScheduleTime) ?? 0);
+  // A time that has stopped the previous run has met its deadline.
+  const hasReplaced = own.some((run) => dueTime(spec, since, replacedAt(run) ?? since) !== undefined);
+  return dueTime(hasReplaced ? { ...spec, startingDeadlineSeconds: Number.POSITIVE_INFINITY } : spec, since, now);
+}
+
+function blockingRuns(
+  { concurrencyPolicy = "Allow" }: Schedule,
+  own: readonly WorkflowRun[],
+  now: number,
+): WorkflowRun[] {
+  const active = own.filter((run) => !hasEnded(run.status?.phase));
+  switch (concurrencyPolicy) {
+    case "Allow":
+      return [];
+    case "Forbid":
+      return active;
+    case "Replace":
+      return active.filter((run) => now < (replacedAt(run) ?? now) + maxCleanupWaitMs);
+  }
+}
+
+/** Replaced runs do not count toward a limit, so that they do not push a real failure out of the history. */
+function expiredRuns(spec: Schedule, own: readonly WorkflowRun[]): WorkflowRun[] {
+  const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = spec;
+  const newestFirst = own
+    .filter((run) => run.metadata.deletionTimestamp === undefined)
+    .sort((a, b) => createdAt(b) - createdAt(a) || b.metadata.name.localeCompare(a.metadata.name));
+  const beyond = (phase: string, limit: number) =>
+    newestFirst.filter((run) => run.status?.phase === phase && !wasReplaced(run)).slice(limit);
+  return [
+    ...newestFirst.filter(wasReplaced),
+    ...beyond("Succeeded", successfulJobsHistoryLimit),
+    ...beyond("Failed", failedJobsHistoryLimit),
+  ];
+}
+
+/** A run that finished before it could be stopped is part of the history. */
+const wasReplaced = (run: WorkflowRun): boolean =>
+  run.status?.phase === "Failed" && run.status.shutdown !== undefined && replacedAt(run) !== undefined;
+
+const createdAt = ({ metadata }: WorkflowRun): number => parseTime(metadata.creationTimestamp) ?? 0;

@@ -1,38 +1,57 @@
-/** Maintains `status.schedules`, which records since when each `on.schedule` entry has existed in its current form. */
-import { hash8 } from "#api/hash.ts";
+/** Maintains `status.schedules`, which records the identity and the progress of each `on.schedule` entry. */
 import type { ObservedSchedule, Workflow } from "#api/kinds/workflow.ts";
 import { parseTime, timestamp } from "#api/time.ts";
-import { plainTriggers, type Schedule } from "#workflows/plain/triggers.ts";
+import type { FieldError } from "#workflows/field-error.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { type Fingerprint, findPredecessors, fingerprintOf, newId } from "./identity.ts";
 
-/** Entries are matched by content, so that adding or removing one does not affect the others. */
-export function findObserved({ status }: Workflow, entry: Schedule): ObservedSchedule | undefined {
-  const hash = hash8(entry);
-  return status?.schedules?.find((observed) => observed.hash === hash);
-}
+export type EntryStatus = ObservedSchedule & { readonly id: string };
 
 /**
- * Returns `status.schedules` for the current spec.
+ * Returns `status.schedules` for the current spec, in the order of its entries.
  *
- * @param editTime returns when the schedule was edited; called only if an entry is new
+ * @param editTime returns when the schedule was edited; called only if an entry is new or has changed
  */
-export async function observeSchedules(
-  workflow: Workflow,
-  editTime: () => Promise<number>,
-): Promise<ObservedSchedule[]> {
-  const { generation, creationTimestamp } = workflow.metadata;
-  // The second case is a Workflow that was last edited before this status field existed.
-  const isUnedited = generation === 1 || generation === workflow.status?.observedGeneration;
-  let since = isUnedited ? creationTimestamp : undefined;
-  const schedules: ObservedSchedule[] = [];
-  for (const entry of plainTriggers(workflow.spec).schedule) {
-    const known = findObserved(workflow, entry);
-    if (known === undefined) {
-      since ??= timestamp(await editTime());
-      schedules.push({ cron: entry.cron, hash: hash8(entry), since });
-    } else schedules.push(known);
+export async function observeSchedules(workflow: Workflow, editTime: () => Promise<number>): Promise<EntryStatus[]> {
+  const errors: FieldError[] = [];
+  const entries = plainTriggers(workflow.spec, "spec", errors).schedule.map(fingerprintOf);
+  const previous = migrate(workflow, workflow.status?.schedules ?? initialSchedules(workflow, entries));
+  // A malformed `on` has no readable entries, but the user has not removed them.
+  if (errors.length > 0) return previous;
+  const predecessors = findPredecessors(previous, entries);
+  const isEdited = entries.some(({ hash }, index) => hash !== predecessors[index]?.hash);
+  const editedAt = isEdited ? timestamp(await editTime()) : "";
+  const schedules: EntryStatus[] = [];
+  for (const [index, entry] of entries.entries()) {
+    const old = predecessors[index];
+    const id = old?.id ?? newId(entry.hash, [...previous, ...schedules]);
+    schedules.push({ ...old, ...entry, id, since: old?.hash === entry.hash ? old.since : editedAt });
   }
   return schedules;
 }
+
+/** Returns the entries that count from the creation of a Workflow that has no `status.schedules`. */
+function initialSchedules({ metadata, status }: Workflow, entries: readonly Fingerprint[]): ObservedSchedule[] {
+  const { generation, creationTimestamp: since } = metadata;
+  // The second case is a Workflow that was last edited before this status field existed.
+  const isUnedited = generation === 1 || generation === status?.observedGeneration;
+  return isUnedited && since !== undefined ? entries.map((entry) => ({ ...entry, since })) : [];
+}
+
+/** Gives an ID to each entry that has none. Up to release 0.2.0, the index was the identity, and all entries shared one last time. */
+function migrate({ status }: Workflow, stored: readonly ObservedSchedule[]): EntryStatus[] {
+  const schedules: EntryStatus[] = [];
+  for (const [initialIndex, entry] of stored.entries()) {
+    if (entry.id === undefined) {
+      const since = latestTime([entry.since, status?.lastScheduleTime]) ?? entry.since;
+      schedules.push({ ...entry, id: newId(entry.hash, schedules), initialIndex, since });
+    } else schedules.push({ ...entry, id: entry.id });
+  }
+  return schedules;
+}
+
+export const latestTime = (times: readonly (string | undefined)[]): string | undefined =>
+  times.reduce((latest, time) => ((parseTime(time) ?? 0) > (parseTime(latest) ?? 0) ? time : latest), undefined);
 
 interface ManagedFieldsEntry {
   readonly time?: string;

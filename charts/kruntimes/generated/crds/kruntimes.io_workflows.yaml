@@ -755,6 +755,14 @@ spec:
                       - hash
                       - since
                     properties:
+                      id:
+                        description: Identity of the entry, which stays the same when the entry is moved or edited. Its runs have this value in the label `workflows.kruntimes.io/schedule-id`.
+                        type: string
+                        maxLength: 63
+                      initialIndex:
+                        description: Index of the entry when the Workflow was created, or when kruntimes was upgraded from 0.2.0. It identifies the runs that have no ID label. Absent for entries that were added later.
+                        type: integer
+                        minimum: 0
                       cron:
                         description: Cron expression of the schedule entry.
                         type: string
@@ -763,8 +771,20 @@ spec:
                         description: Hash of the schedule entry, which is used to detect edits.
                         type: string
                         maxLength: 64
+                      inputsHash:
+                        description: Hash of the entry's inputs, which is used to recognize an edited entry.
+                        type: string
+                        maxLength: 64
+                      concurrencyPolicy:
+                        description: Concurrency policy of the entry, which is used to recognize an edited entry.
+                        type: string
+                        maxLength: 16
+                      lastScheduleTime:
+                        description: Most recent scheduled time for which the entry started a run.
+                        type: string
+                        format: date-time
                       since:
-                        description: Time at which the schedule entry was added or last edited. Scheduled times before this time do not start a run.
+                        description: Only scheduled times after this time start a run. It is set when the entry is added or edited.
                         type: string
                         format: date-time
                 numberedRuns:

@@ -1,0 +1,44 @@
+/** Computes the schedule fields of a Workflow's status. */
+import type { Workflow, WorkflowSpec, WorkflowStatus } from "#api/kinds/workflow.ts";
+import { clip } from "#api/text.ts";
+import { timestamp } from "#api/time.ts";
+import { plainTriggers, type Schedule } from "#workflows/plain/triggers.ts";
+import { upcomingTimes } from "#workflows/upcoming.ts";
+import type { Decision, Entry } from "./decide.ts";
+import { latestTime } from "./observed.ts";
+
+/**
+ * Returns the status fields that record the started runs.
+ *
+ * @param decisions what was done for each entry; undefined if it failed
+ */
+export function progressStatus(
+  workflow: Workflow,
+  entries: readonly Entry[],
+  decisions: readonly (Decision | undefined)[],
+): Pick<WorkflowStatus, "schedules" | "lastScheduleTime"> {
+  if (decisions.every((decision) => decision?.start === undefined)) return {};
+  const schedules = entries.map(({ index, status }) => {
+    const time = decisions[index]?.start;
+    return time === undefined ? status : { ...status, lastScheduleTime: timestamp(time) };
+  });
+  const lastScheduleTime = latestTime([workflow.status, ...schedules].map((each) => each?.lastScheduleTime));
+  return { schedules, ...(lastScheduleTime !== undefined && { lastScheduleTime }) };
+}
+
+/** Returns the status fields that show the schedule of a valid Workflow. `now` is in milliseconds since the epoch. */
+export function scheduleStatus(spec: WorkflowSpec, now: number): Pick<WorkflowStatus, "schedule" | "nextScheduleTime"> {
+  const entries = plainTriggers(spec).schedule;
+  if (entries.length === 0) return {};
+  const [next] = upcomingTimes(spec, now, 1);
+  return {
+    schedule: clip(entries.map(describeEntry).join("; "), 1024),
+    // kubectl prints this value unchanged, and scheduled times are whole minutes.
+    ...(next !== undefined && { nextScheduleTime: new Date(next).toISOString().replace(".000Z", "Z") }),
+  };
+}
+
+function describeEntry({ cron, timezone, timeZone = timezone, suspend }: Schedule): string {
+  const notes = [...(timeZone === undefined ? [] : [timeZone]), ...(suspend ? ["suspended"] : [])];
+  return notes.length === 0 ? cron : `${cron} (${notes.join(", ")})`;
+}
