@@ -23,7 +23,13 @@ export type WorkflowRunEvent =
   /** Derived: every job succeeded (see derive.ts). `outputs` are the run's outputs. */
   | { type: "JOBS_SUCCEEDED"; outputs?: Record<string, string>; now: number }
   /** Every job succeeded, but an output of the run has no value or is too large. */
-  | { type: "OUTPUTS_FAILED"; reason: OutputsFailedReason; message: string; now: number }
+  | {
+      type: "OUTPUTS_FAILED";
+      reason: OutputsFailedReason;
+      message: string;
+      outputs?: Record<string, string>;
+      now: number;
+    }
   /** Derived: every job finished, and at least one did not succeed. */
   | { type: "JOB_FAILED"; outputs?: Record<string, string>; now: number }
   /** Derived: the run is stopping, and every job has ended. */

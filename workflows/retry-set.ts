@@ -143,8 +143,11 @@ function isChosen(job: JobPlan, id: string, jobs: Jobs, choice: RetryChoice): bo
   if (selector === undefined) return isOpen;
   const phase = status?.phase ?? "Waiting";
   const base = { job: job.id, phase };
+  // An instance also answers to the name of its matrix.
+  const namesMatrix = selector.some(({ field, value }) => ["name", "displayName"].includes(field) && value === job.id);
+  const jobName = namesMatrix ? job.id : id;
   const nodes = [
-    { ...base, name: id, step: "", displayName: id, type: "Job" },
+    { ...base, name: jobName, step: "", displayName: jobName, type: "Job" },
     ...stepsOf(job).map(({ name, index, work }) => {
       const type = stepKind(work).node;
       const stepPhase = status?.steps?.[index]?.phase ?? "Waiting";

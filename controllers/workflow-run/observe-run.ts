@@ -94,7 +94,8 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunSeen>
   },
   OUTPUTS_FAILED(seen, status) {
     const result = sumOf(status) === "Succeeded" ? readOutputs(evaluateOutputs, seen, status) : undefined;
-    return result?.ok === false ? { reason: result.reason, message: result.message, now: seen.now } : undefined;
+    if (result?.ok !== false) return undefined;
+    return { reason: result.reason, message: result.message, ...outputsSoFar(seen, status), now: seen.now };
   },
   JOB_FAILED: (seen, status) =>
     sumOf(status) === "Failed" ? { ...outputsSoFar(seen, status), now: seen.now } : undefined,

@@ -1,6 +1,5 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { isActive } from "#machines/derive.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreStepAction, type StepActionEvent, stepActionMachine, stepActionStatus } from "#machines/step-action.ts";
@@ -55,7 +54,8 @@ function advanceAction(
     observe: (snapshot): StepActionEvent | undefined => {
       const step = stepActionStatus(snapshot);
       const seen = actionSeen({ chain, stepList, plan }, work, step);
-      if (isActive(step)) {
+      // CANCEL comes first. Otherwise, the Action would succeed once its remaining steps have been skipped.
+      if (step.phase === "Stopping" || (step.phase === "Running" && !seen.isEnding)) {
         const isAboutToEnd =
           chain.isAboutToEnd || (step.phase === "Running" && chain.context.hasPassed(actionDeadline(plan, step)));
         const timeout = step.reason === "Timeout" && { timedOutAction: step };

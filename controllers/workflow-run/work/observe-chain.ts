@@ -39,7 +39,7 @@ export function observeFinished(steps: readonly StepStatus[], end: ChainEnd): St
     : { ...values, reason: "ExpressionFailed" as const };
   if (result.ok && end.budget.takeOutputs(result.outputs)) return { outputs: result.outputs, now };
   const { reason, message } = result.ok ? outputsTooLarge : result;
-  return { reason, message, ...end.continued(), now };
+  return { reason, message, ...leftBehind(end) };
 }
 
 /**

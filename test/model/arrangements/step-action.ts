@@ -38,7 +38,6 @@ function follows(snapshot: AnyMachineSnapshot, event: StepActionEvent): StepActi
   }
   if (event.type === "DUE") return steps("Running", "Waiting");
   if (event.type !== "STEPS" || snapshot.value !== "Running") return undefined;
-  if (test === "Stopping") return { type: "CANCEL" };
   if (pack === "Succeeded") return { type: "STEPS_FINISHED", now };
   if (test === "Failed") return { type: "STEPS_FINISHED", now };
   return test === "Succeeded" && pack === "Waiting" ? { type: "WORKSPACE_LOST", message, now } : undefined;
@@ -137,7 +136,7 @@ export const stepActionArrangements = arranged<WorkflowStage, StepActionEvent>({
     scene({
       name: "a step of a run that is out of time",
       run: { timeout: "1m" },
-      events: (snapshot) => (snapshot.value === "Running" ? [steps("Stopping", "Waiting")] : events(snapshot)),
+      events: (snapshot) => (snapshot.value === "Running" ? [{ type: "CANCEL" }] : events(snapshot)),
     }),
   ],
   arrange: {

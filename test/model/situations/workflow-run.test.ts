@@ -196,7 +196,13 @@ const progress = {
   "the snapshot cannot be read": started({ source: unavailable }, succeeded, {}),
   "an output has no value": started(
     { source: graph({ outputs: { version: { value: broken } } }) },
-    { type: "OUTPUTS_FAILED", reason: "ExpressionFailed", message: expect.stringContaining('output "version"'), now },
+    {
+      type: "OUTPUTS_FAILED",
+      reason: "ExpressionFailed",
+      message: expect.stringContaining('output "version"'),
+      outputs: {},
+      now,
+    },
     { outputs: {} },
   ),
   "workspaces are new, bound or unrelated": started(
