@@ -23,7 +23,8 @@ function omitStepSchema({ spec }: CustomResourceDefinition): void {
   const fields = Object.keys(job.steps.items?.properties ?? {}).join(", ");
   job.steps = {
     description: `${job.steps.description} Each item of the list can have these fields, which docs/reference/workflow-run.md describes: ${fields}.`,
-    "x-kubernetes-preserve-unknown-fields": true,
+    type: "array",
+    items: { type: "object", "x-kubernetes-preserve-unknown-fields": true },
   };
 }
 

@@ -1,6 +1,6 @@
 import { Type } from "@sinclair/typebox";
 import { expect, test } from "vitest";
-import type { CelRule } from "../schema.ts";
+import { type CelRule, immutable } from "../schema.ts";
 import { customResourceDefinition } from "./crd.ts";
 import { type Kind, kinds } from "./kinds.ts";
 import { type Structural, structural } from "./structural.ts";
@@ -182,4 +182,21 @@ test("a transition rule is added to the status rules", () => {
   expect(rules).toHaveLength(2);
   expect(rules?.at(-1)).toEqual(rule);
   expect(JSON.stringify(schemaOf("PersistentWorkspace"))).not.toContain("optionalOldSelf");
+});
+
+test("rules that apply only at creation read only immutable fields", () => {
+  const fields = every.flatMap(([kind]) =>
+    walk(schemaOf(kind)).flatMap(({ node, path }) => {
+      const rules = (node["x-kubernetes-validations"] ?? []).map(({ rule }) => rule);
+      return rules
+        .filter((rule) => rule.startsWith("oldSelf.hasValue() ||"))
+        .flatMap((rule) => parseRule(rule).chains.filter(([root]) => root === "self"))
+        .map(([, field = ""]) => ({
+          name: `${kind} ${path}.${field}`,
+          isImmutable: immutable(field).every(({ rule }) => rules.includes(rule)),
+        }));
+    }),
+  );
+  expect(fields).not.toEqual([]);
+  expect(fields.filter(({ isImmutable }) => !isImmutable)).toEqual([]);
 });
