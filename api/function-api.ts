@@ -32,6 +32,15 @@ export const appHeaders = {
 /** Starts the name of each cookie of a web application. Other cookies of the host can be credentials, so no function gets them. */
 export const appCookiePrefix = "kruntimes-app.";
 
+/** Whether browsers apply a response header to the whole origin. The name must be in lower case. */
+export const isOriginWide = (header: string): boolean =>
+  /^(?:accept-ch|alt-svc|clear-site-data|nel|report-to|reporting-endpoints|service-worker-allowed|set-login|strict-transport-security)$/.test(
+    header,
+  );
+
+/** Gives a page an opaque origin, so that its scripts cannot use the gateway or another function. */
+export const sandboxPolicy = "sandbox allow-scripts allow-forms allow-downloads";
+
 /** Replaces `Location` in responses through the API server, so that a function cannot redirect a client that has credentials. */
 export const locationHeader = "kruntimes-location";
 

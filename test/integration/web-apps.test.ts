@@ -253,3 +253,24 @@ test.each([
   await deployFile(name, file, source);
   expect(await cluster.callFunction(name, 7)).toBe(7);
 });
+
+test("a plain handler cannot affect the gateway's origin, and keeps its other headers", async () => {
+  const kept = { location: "/login", "access-control-allow-origin": "*", "set-cookie": ["a=1; Path=/", "b=2"] };
+  const reserved = [
+    "kruntimes-app.session=x",
+    " =kruntimes-app.session=x; Path=/",
+    `kruntimes-app.session=x; Path=${prefixOf("flask")}`,
+    `kruntimes-app.session=x; Path=${prefixOf("page")}; path = /`,
+    `kruntimes-app.session=x; Path=${prefixOf("page")}; Domain=example.com`,
+    "__Host-kruntimes-port=x; Path=/; Secure",
+  ];
+  const originWide = { "service-worker-allowed": "/", "strict-transport-security": "max-age=0" };
+  const cookies = [...reserved, ...kept["set-cookie"]];
+  const given = { ...kept, ...originWide, "set-cookie": cookies, "content-security-policy": "img-src 'none'" };
+  const source = `def handle(event, context):\n  return context.response("page", headers=${JSON.stringify(given)})`;
+  await deployFile("page", "main.py", source);
+  const { headers } = await ask("page", "/");
+  expect(headers).toMatchObject(kept);
+  expect(Object.keys(originWide).filter((name) => name in headers)).toEqual([]);
+  expect(headers["content-security-policy"]).toEqual([expect.stringMatching(/^sandbox /), "img-src 'none'"]);
+});

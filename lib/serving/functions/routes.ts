@@ -7,6 +7,7 @@ import { callIdHeader } from "#api/gateway-api.ts";
 import type { Random } from "#kube/ports.ts";
 import { addRoute } from "#process/routes.ts";
 import type { AccessControl } from "../access/access.ts";
+import { confineHeaders } from "./confine-headers.ts";
 import { ReadyFunction } from "./endpoints.ts";
 import type { FunctionRouter, RoutedCall } from "./router.ts";
 
@@ -114,13 +115,14 @@ export function addCallRoutes(
     }
     const { namespace, name } = functionOf(request);
     const { host, cookie } = request.headers;
-    headers[appHeaders.prefix] = `${root.replace(":namespace", namespace).replace(":name", name)}/http`;
+    const prefix = `${root.replace(":namespace", namespace).replace(":name", name)}/http`;
+    headers[appHeaders.prefix] = prefix;
     if (host) headers[appHeaders.host] = host;
     if (request.ip) headers[appHeaders.client] = request.ip;
     if (cookie?.includes(appCookiePrefix)) headers[appHeaders.cookie] = appCookies(cookie);
     const body = request.body instanceof Buffer ? request.body : null;
     const responseHeaders: RoutedCall["responseHeaders"] = (given) => ({
-      ...(policy?.responseHeaders(given) ?? given),
+      ...(policy?.responseHeaders(given) ?? confineHeaders(given, prefix)),
       [callIdHeader]: id,
     });
     return router.call({ namespace, name, method: request.method, path, headers, body, responseHeaders }, reply);

@@ -1,5 +1,5 @@
 /** What a web application receives, and what it may respond with. All applications share the origin of the gateway. */
-import { appCookiePrefix, appHeaders } from "#api/function-api.ts";
+import { appCookiePrefix, appHeaders, isOriginWide, sandboxPolicy } from "#api/function-api.ts";
 import { framingHeader } from "#api/function-stream.ts";
 import type { Frame } from "#runtime/link/frames.ts";
 import { answerHead } from "./answer-head.ts";
@@ -41,12 +41,8 @@ export function appRequest({ request, caller, body }: FunctionCall): AppRequest 
   return { method, prefix, path, query, headers, client };
 }
 
-/** Browsers apply these headers to the whole origin. The gateway decides about CORS. */
-const originWide =
-  /^(?:access-control-.*|accept-ch|alt-svc|clear-site-data|nel|report-to|reporting-endpoints|service-worker-allowed|set-login|strict-transport-security)$/;
-
-/** Gives a page an opaque origin, so that its scripts cannot use the gateway or another application. */
-const sandbox = "sandbox allow-scripts allow-forms allow-downloads";
+/** The gateway decides about CORS. */
+const isRemoved = (name: string): boolean => name.startsWith("access-control-") || isOriginWide(name);
 
 /**
  * @param body the whole body, or undefined for a stream
@@ -58,10 +54,10 @@ export function appAnswer({ method, prefix }: AppRequest, head: Frame["head"], b
   const { status = 200, headers: own = {}, contentType } = answerHead(head, type ?? "application/octet-stream");
   const all = (name: string) => [own[name] ?? []].flat();
   const headers: Record<string, string | string[]> = {
-    ...Object.fromEntries(Object.entries(own).filter(([name]) => !originWide.test(name))),
+    ...Object.fromEntries(Object.entries(own).filter(([name]) => !isRemoved(name))),
     "set-cookie": all("set-cookie").map((cookie) => confinedCookie(cookie, prefix)),
     location: all("location").map((url) => (/^\/(?!\/)/.test(url) ? belowPrefix(url, prefix) : url)),
-    "content-security-policy": [sandbox, ...all("content-security-policy")],
+    "content-security-policy": [sandboxPolicy, ...all("content-security-policy")],
     "x-content-type-options": "nosniff",
   };
   if (body === undefined) return { status, headers, contentType, isRaw: true };
