@@ -78,9 +78,15 @@ export const Mode = Type.Object(
                     maxItems: 512,
                   }),
                 ),
+                maskOutputs: Type.Optional(
+                  Type.Boolean({
+                    description:
+                      "If true, a Secret's value in an output is replaced with `***`, instead of failing the Run.",
+                  }),
+                ),
                 maskedSecret: Type.Optional(
                   ObjectName(
-                    "Name of a Secret whose values are masked in logs. This has an effect only if the Secret is in the Runtime's `spec.secrets`.",
+                    "Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.",
                   ),
                 ),
               },

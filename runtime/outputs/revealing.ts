@@ -12,6 +12,22 @@ const key = /^["']?[\w.-]+["']?\s*[:=]\s*/;
  * configuration counts only if its value is long enough: `kind: Config` in a kubeconfig is not a secret.
  */
 export function revealing(secrets: readonly string[]): (text: string) => boolean {
+  const parts = secretParts(secrets);
+  return (text) => parts.some((part) => text.includes(part));
+}
+
+/** Replaces everything that {@link revealing} finds in the values of outputs with `***`. */
+export function maskOutputs(
+  outputs: Readonly<Record<string, string>>,
+  secrets: readonly string[],
+): Record<string, string> {
+  const parts = secretParts(secrets);
+  const mask = (value: string) => parts.reduce((text, part) => text.replaceAll(part, "***"), value);
+  return Object.fromEntries(Object.entries(outputs).map(([name, value]) => [name, mask(value)]));
+}
+
+/** The longest part comes first, because one part can contain another. */
+function secretParts(secrets: readonly string[]): string[] {
   const parts = new Set<string>();
   for (const secret of secrets) {
     const whole = secret.trim();
@@ -22,5 +38,5 @@ export function revealing(secrets: readonly string[]): (text: string) => boolean
       if (!boundary.test(line) && line.replace(key, "").length >= minRevealedChars) parts.add(line);
     }
   }
-  return (text) => parts.values().some((part) => text.includes(part));
+  return [...parts].sort((a, b) => b.length - a.length);
 }

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { secrets } from "#kube/builtin.ts";
-import { bashRuntime, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
+import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { persistentVolumeClaims, secrets } from "#kube/builtin.ts";
+import { importGithub } from "#workflows/testing/github.ts";
+import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { until } from "./support/until.ts";
 
 let cluster: TestCluster;
@@ -9,9 +10,10 @@ beforeAll(async () => {
   cluster = await TestCluster.start();
   await cluster.create(secrets, {
     metadata: { name: "workflow-secrets", namespace },
-    data: { TOKEN: btoa("correct-horse") },
+    data: { TOKEN: btoa("correct-horse"), USER: btoa("admin") },
   });
-  const { artifactStore: _, ...spec } = bashRuntime().spec;
+  await cluster.create(persistentVolumeClaims, claim);
+  const { spec } = bashRuntime();
   await cluster.create(runtimes, { ...bashRuntime(), spec: { ...spec, secrets: ["workflow-secrets"] } });
   await cluster.create(runtimes, { ...bashRuntime({}, "plain"), spec: { ...spec, replicas: 0 } });
 });
@@ -70,4 +72,47 @@ test("a later step masks both a secret that it finds in a file and values from :
   const log = await cluster.logOf(status?.jobs?.job?.steps?.[1]?.runName ?? "");
   expect(log).toMatchObject([{ message: "*** ***" }, { message: "*** ***" }]);
   expect(JSON.stringify(status)).not.toMatch(/horse|battery/);
+});
+
+test.each([
+  ['echo "url=db://$(cat kept)" >> "$KRUNTIME_OUTPUTS"', { reason: "OutputsInvalid" }],
+  ['echo "url=$(cat kept)" >> "$KRUNTIME_OUTPUTS"; exit 1', { phase: "Failed" }],
+  ['touch "$KRUNTIME_ARTIFACTS_DIR/$(cat kept)"', { reason: "ArtifactInvalid" }],
+  ['echo "a=admin battery-staple" >> "$KRUNTIME_OUTPUTS"', { outputs: { a: "admin battery-staple" } }],
+])("after an earlier step has passed on a secret, %s ends with %j", async (run, expected) => {
+  const name = `w${++count}`;
+  const steps = [
+    { name: "one", run: 'echo "${{ secrets.TOKEN }}" > kept; echo ::add-mask::battery-staple' },
+    { name: "two", run },
+  ];
+  await cluster.create(workflowRuns, workflowRun(name, { job: { "runs-on": "bash", steps } }));
+  const { status } = await cluster.workflowFinished(name);
+  const step = status?.jobs?.job?.steps?.[1];
+  expect(step).toMatchObject(expected);
+  expect(JSON.stringify([status, await cluster.get(runs, step?.runName ?? "")])).not.toContain("horse");
+});
+
+test("GitHub steps can pass a secret from a file to each other, but not into the status", async () => {
+  const { specs } = importGithub(`on: push
+jobs:
+  job:
+    runs-on: bash
+    outputs: {url: "\${{ steps.two.outputs.url }}"}
+    steps:
+      - run: echo "\${{ secrets.TOKEN }}" > kept
+      - {id: two, run: 'echo "url=db://$(cat kept)" >> "$GITHUB_OUTPUT"'}
+      - run: test "\${{ steps.two.outputs.url }}" = "db://$(cat kept)"`);
+  for (const [name, spec] of Object.entries(specs))
+    await cluster.create(workflows, { metadata: { name, namespace }, spec });
+  await cluster.create(workflowRuns, {
+    metadata: { name: "github", namespace },
+    spec: { workflowRef: { name: "ci" } },
+  });
+  const { status } = await cluster.workflowFinished("github");
+  expect(status?.jobs?.job?.steps?.slice(2)).toMatchObject([
+    { phase: "Succeeded", outputs: { url: "db://***" } },
+    { phase: "Succeeded" },
+    { reason: "OutputsInvalid" },
+  ]);
+  expect(JSON.stringify(status)).not.toContain("horse");
 });

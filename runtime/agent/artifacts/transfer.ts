@@ -12,7 +12,7 @@ import { ArtifactInputError, stageInputs } from "#runtime/artifacts/stage.ts";
 import { withStallTimeout } from "#runtime/artifacts/stall-timeout.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
-import { revealing } from "#runtime/outputs/revealing.ts";
+import { maskOutputs, revealing } from "#runtime/outputs/revealing.ts";
 import { ArtifactInvalidError, type ArtifactStore, isRetryable, StoreUnavailableError } from "#stores/port.ts";
 import { type AgentDeps, type AttemptDeps, storeTimeoutMs } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
@@ -70,17 +70,19 @@ function stagingOwner({ metadata, spec }: Run): string {
  */
 export async function collect(
   deps: AgentDeps,
+  run: Run,
   layout: RunLayout,
-  { secrets, mask }: { readonly secrets: readonly string[]; readonly mask: TextMask },
+  { allSecrets, mask }: { readonly allSecrets: readonly string[]; readonly mask: TextMask },
 ): Promise<AttemptEvent> {
   if (hasNoResults(deps.files, layout)) return { type: "COLLECTED", outputs: {}, artifacts: 0 };
   try {
     const parsed = parseOutputs(await readOutputsFile(deps.files, layout, outputReadBytes), mask);
     if (!parsed.ok) return { type: "FAILED", reason: parsed.reason, message: parsed.message };
-    const leak = revealedBy(parsed.outputs, secrets);
+    const outputs = run.spec.mode?.task?.shared?.maskOutputs ? maskOutputs(parsed.outputs, allSecrets) : parsed.outputs;
+    const leak = revealedBy(outputs, allSecrets);
     if (leak !== undefined) return { type: "FAILED", reason: "OutputsInvalid", message: leak };
     const artifacts = await countArtifacts(deps, layout);
-    return { type: "COLLECTED", outputs: { ...parsed.outputs }, artifacts };
+    return { type: "COLLECTED", outputs: { ...outputs }, artifacts };
   } catch (error) {
     if (!(error instanceof FilesError)) throw error;
     return { type: "FAILED", reason: "OutputsInvalid", message: `the outputs file cannot be read: ${error.message}` };

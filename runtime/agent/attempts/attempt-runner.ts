@@ -219,11 +219,11 @@ export class AttemptRunner {
         this.#runEffect((signal) => this.mode.start(this.#prepared ?? {}, signal));
         return;
       case "collect":
-        this.#runEffect(() => collect(deps, this.#attempt.layout, this.#attempt.log));
+        this.#runEffect(() => collect(deps, this.run, this.#attempt.layout, this.#attempt.log));
         return;
       case "upload":
         this.#runEffect((signal) =>
-          upload(this.#context, this.run, this.#attempt.layout, this.#attempt.log.secrets, signal),
+          upload(this.#context, this.run, this.#attempt.layout, this.#attempt.log.allSecrets, signal),
         );
         return;
       case "kill":

@@ -17,6 +17,8 @@ export class AttemptLog {
   #log: RunLog | undefined;
   /** Values that the log of a workflow step masks in addition to the step's own Secrets. */
   #sharedSecrets: readonly Buffer[] = [];
+  /** The values of `shared.maskedSecret`, which an earlier Run may have passed on. */
+  #maskedSecretValues: readonly string[] = [];
   /** Built on first use, because most attempts never report an error. */
   #mask: TextMask | undefined;
 
@@ -35,6 +37,11 @@ export class AttemptLog {
     return this.#secrets ?? [];
   }
 
+  /** The Secret values that outputs and artifact names must not contain. Values from `::add-mask::` are allowed there. */
+  get allSecrets(): readonly string[] {
+    return [...this.secrets, ...this.#maskedSecretValues];
+  }
+
   keepSecret(secrets: readonly string[]): void {
     this.#secrets = secrets;
     this.#mask = undefined;
@@ -50,6 +57,7 @@ export class AttemptLog {
     if (workspace === undefined) return {};
     const shared = await sharedMasks(this.#deps, { workspace, ...run.spec.mode?.task?.shared }, this.secrets);
     this.#keepShared(shared.secrets);
+    this.#maskedSecretValues = shared.secretValues;
     return {
       secrets: shared.secrets,
       onMasks: async (values) => {

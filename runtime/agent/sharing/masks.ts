@@ -17,7 +17,7 @@ export async function sharedMasks(
   { files, references, logger }: AgentDeps,
   { workspace, maskedSecret }: { readonly workspace: string; readonly maskedSecret?: string },
   own: readonly string[],
-): Promise<Pick<RunLogOptions, "secrets" | "onMasks">> {
+): Promise<Pick<RunLogOptions, "secrets" | "onMasks"> & { readonly secretValues: readonly string[] }> {
   const path = workspaceLayout(files.root, workspace).masks;
   // Most Runs have neither. A program that corrupts the file could just as well print the values in another form.
   const [secrets, stored] = await Promise.all([
@@ -28,6 +28,7 @@ export async function sharedMasks(
   let patterns = secretPatterns(withEncodings([...own, ...(secrets?.values() ?? []), ...named]));
   return {
     secrets: patterns,
+    secretValues: [...(secrets?.values() ?? [])].map((value) => Buffer.from(value).toString()),
     async onMasks(values) {
       const fresh = values.flatMap((value) => value.split(/\r?\n/)).filter((line) => !named.has(line));
       if (fresh.length === 0) return patterns;

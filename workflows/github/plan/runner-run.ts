@@ -26,7 +26,13 @@ export function runnerSpec(
   { env, ownEnv = [], artifacts }: RunnerInputs,
 ): StepRunSpec {
   const scopes = cacheScopes(request);
-  const shared = { maskedSecret: workflowSecrets, ...(ownEnv.length > 0 && { ownEnv }) };
+  // GitHub steps read each other's outputs from the job's files. Only the outputs of the job must be exact in the status.
+  const maskOutputs = !request.native && request.task.phase !== "complete";
+  const shared = {
+    maskedSecret: workflowSecrets,
+    ...(maskOutputs && { maskOutputs }),
+    ...(ownEnv.length > 0 && { ownEnv }),
+  };
   return {
     ...launch({ ...request, ...(artifacts && { artifacts: artifacts.available }) }),
     mode: { task: { shared, ...(scopes && { cache: { scopes } }) } },
