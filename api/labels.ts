@@ -54,6 +54,8 @@ export const annotations = {
   actor: "workflows.kruntimes.io/actor",
   /** On a Run, Function, Batch or WorkflowRun, the user whose share of a Runtime it uses. Admission sets and protects it. */
   submitter: "kruntimes.io/submitter",
+  /** On a Batch, the local base directory of its input files, if the client inferred it from a list of paths. */
+  inferredBaseDir: "kruntimes.io/inferred-base-dir",
   /** On an object that a client created with an idempotency key, a hash of the request. */
   requestDigest: "kruntimes.io/request-digest",
   /** On a Run, the group that it belongs to within its submitter's share. Only the controller may set it. */

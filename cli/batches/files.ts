@@ -11,6 +11,7 @@ import { type ItemFlags, readItems } from "./read-items.ts";
 
 export interface FileFlags {
   readonly inputFiles?: readonly string[];
+  readonly baseDir?: string;
   readonly outputDir?: string;
   readonly keepFiles?: true;
 }
@@ -25,10 +26,10 @@ export const withFileErrors = <T>(work: Promise<T>, exitCode: ExitCode = exitCod
 
 /** Expands `--input-files`, in which `-` stands for the paths on standard input. */
 export async function readInputFiles(flags: FileFlags & ItemFlags, env: Environment): Promise<FoundFiles> {
-  const { inputFiles = [], outputDir } = flags;
+  const { inputFiles = [], outputDir, baseDir } = flags;
   const piped = inputFiles.includes("-") ? linesOf((await readItems(flags, env)).bytes.toString()) : [];
   const paths = piped.map((line): string => (flags.null ? JSON.parse(line) : line));
-  const found = findFiles([...inputFiles.filter((path) => path !== "-"), ...paths], outputDir);
+  const found = findFiles([...inputFiles.filter((path) => path !== "-"), ...paths], outputDir, baseDir);
   const hidden = found.hidden > 0 ? `; hidden files and directories left out: ${count(found.hidden)}` : "";
   const size = `${(found.sizeBytes / 2 ** 20).toFixed(1)} MiB`;
   if (found.paths.length > 0) env.err.write(`Uploading ${fileCount(found.paths.length)} (${size})${hidden}\n`);

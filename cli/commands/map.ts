@@ -84,6 +84,10 @@ export const addMap: AddCommand = (parent, env, end) => {
         "upload these files, directories or patterns, and use each file as an item; - reads paths from standard input",
       ).conflicts(["count", "json"]),
     )
+    .option(
+      "--base-dir <directory>",
+      "directory that the paths of the items are relative to (default: the deepest directory that contains all --input-files)",
+    )
     .option("--output-dir <directory>", "save the files that the items create or change in this directory")
     .option("--keep-files", "store the files of the items, to fetch them later with krt batch results --output-dir")
     .option("--json", "read each line as a JSON value")
@@ -125,7 +129,10 @@ export const addMap: AddCommand = (parent, env, end) => {
   ]);
 };
 
-function checkProgram(args: readonly string[], { file, handler, detach, outputDir, replace = "{}" }: Flags): void {
+function checkProgram(args: readonly string[], flags: Flags): void {
+  const { file, handler, detach, outputDir, replace = "{}" } = flags;
+  if (flags.baseDir !== undefined && flags.inputFiles === undefined)
+    throw new CliError("--base-dir requires --input-files");
   if (detach && outputDir !== undefined) {
     throw new CliError("--output-dir cannot be combined with --detach", {
       advice: "Use --keep-files, and fetch the files later with `krt batch results NAME --output-dir DIRECTORY`.",
@@ -181,6 +188,7 @@ async function map(args: readonly string[], flags: Flags, cluster: ClusterContex
       namespace,
       ...(flags.name === undefined ? { generateName: "map-" } : { name: flags.name }),
       ...(flags.label && { labels: flags.label }),
+      ...(isFiles && { annotations: list.annotations }),
     },
     spec: { ...program, ...items },
   });

@@ -9,7 +9,7 @@ export interface CopyFiles {
   read(path: string): AsyncIterable<Uint8Array>;
   /** Returns the permission bits, or undefined on a system that has none. */
   mode(path: string): Promise<number | undefined>;
-  /** Writes a file atomically. If the path is a link to a file, that file is replaced. */
+  /** Writes a file atomically, and never widens its permissions. If the path is a link to a file, that file is replaced. */
   write(path: string, content: AsyncIterable<Uint8Array>, mode: number): Promise<void>;
   makeDirectory(path: string): Promise<void>;
 }

@@ -162,6 +162,53 @@ test("files that conflict are all kept and reported, and a local link is never f
   await expect(Array.fromAsync(mapping)).rejects.toMatchObject({ name: "BatchFilesError" });
 });
 
+const recolor = ["--", "sed", "-i", "s/colour/color/", "{}"];
+
+test.each(["docs", "mirror"])("an inferred base directory does not overwrite another file in %s", async (output) => {
+  const files = { "docs/index.md": "home", "docs/api/index.md": "colour" };
+  const before = { ...files, "mirror/index.md": "home", "mirror/api/index.md": "old" };
+  const root = await folder(before);
+  const [listed, outputDir] = [join(root, "docs/api/index.md"), join(root, output)];
+  const args = ["map", "--input-files", "-", "--output-dir", outputDir];
+  const stopped = { code: 1, err: expect.stringMatching(/would overwrite .*index.md.*--base-dir/s) };
+  expect(await krt([...args, ...recolor], listed)).toMatchObject(stopped);
+  const { name } = await sdk.submitBatch({ files: listed }, { args: recolor.slice(1) });
+  expect(await krt(["batch", "results", name, "--follow", "--output-dir", outputDir])).toMatchObject(stopped);
+  expect(await contentsOf(root)).toEqual(before);
+
+  expect((await krt([...args, "--base-dir", join(root, "docs"), ...recolor], listed)).code).toBe(0);
+  expect(await contentsOf(root)).toEqual({ ...before, [`${output}/api/index.md`]: "color" });
+});
+
+test("listed files replace their earlier outputs, also in a parent directory", async () => {
+  const outputDir = await folder({ "logs/a": "new", "a.out": "old" });
+  await Array.fromAsync(sdk.map({ files: join(outputDir, "logs/a") }, { args: ["cp", "{}", "{}.out"] }, { outputDir }));
+  expect(await contentsOf(outputDir)).toEqual({ "logs/a": "new", "a.out": "new" });
+});
+
+test("a file outside the base directory, or one that moves the base of an edit in place, is rejected", async () => {
+  const root = await folder({ README: "", "docs/README": "", "docs/a": "" });
+  const [files, docs] = [[join(root, "README"), join(root, "docs/a")], join(root, "docs")];
+  expect(() => findFiles(files, docs)).toThrow(/would overwrite .*docs.README/);
+  expect(() => findFiles(files, docs, docs)).toThrow(/README.*outside the base directory/);
+  expect((await krt(["map", "--base-dir", docs, "--", "true"])).err).toContain("requires --input-files");
+});
+
+test("saved files do not widen permissions, and add repository metadata only to new directories", async () => {
+  const outputDir = await folder({ private: "old", ".git/config": "mine", "src/a": "" });
+  await chmod(join(outputDir, "private"), 0o600);
+  const script = `for d in .git src/.GIT clone/.git; do mkdir -p $d; printf new > $d/config; done
+    printf new > private; chmod 755 private`;
+  await expect(Array.fromAsync(sdk.map(1, { script }, { outputDir }))).rejects.toThrow(/2 files.*repository metadata/);
+  expect(await contentsOf(outputDir)).toMatchObject({
+    private: "new",
+    ".git/config": "mine",
+    "clone/.git/config": "new",
+  });
+  expect(await readdir(join(outputDir, "src"))).toEqual(["a"]);
+  expect((await stat(join(outputDir, "private"))).mode & 0o777).toBe(0o600);
+});
+
 test("the files of a detached Batch can be fetched later, and the sweep keeps its inputs", async () => {
   const [input, output] = [await folder({ a: "1", "b c": "2", other: "3" }), await folder()];
   const paths = `${input}/a\0${input}/b c\0`;

@@ -86,3 +86,28 @@ def test_an_input_with_a_newline_in_its_name_is_rejected(tmp_path: Path) -> None
     (tmp_path / "a\nb").touch()
     with connect() as cluster, pytest.raises(BatchFilesError, match="rename the file"):
         cluster.submit_batch(LocalFiles(tmp_path), args=["true"])
+
+
+def test_an_inferred_base_does_not_overwrite_another_file(tmp_path: Path) -> None:
+    (tmp_path / "api").mkdir()
+    home, listed = tmp_path / "index.md", tmp_path / "api/index.md"
+    home.write_text("home")
+    listed.write_text("colour")
+    listed.chmod(0o600)
+    args = ["sed", "-i", "s/colour/color/", "{}"]
+    with connect() as cluster:
+        with pytest.raises(BatchFilesError, match="would overwrite .*index.md.*base_dir"):
+            list(cluster.map(LocalFiles(listed), args=args, output_dir=tmp_path))
+        with pytest.raises(BatchFilesError, match="would overwrite .*api.index.md"):
+            list(cluster.map(LocalFiles(home, listed), args=args, output_dir=listed.parent))
+        with pytest.raises(BatchFilesError, match="outside the base directory"):
+            cluster.submit_batch(LocalFiles(home, base_dir=listed.parent), args=args)
+        list(cluster.map(LocalFiles(listed, base_dir=tmp_path), args=args, output_dir=tmp_path))
+    assert (home.read_text(), listed.read_text(), listed.stat().st_mode & 0o777) == ("home", "color", 0o600)
+
+
+def test_repository_metadata_is_saved_only_in_new_directories(tmp_path: Path) -> None:
+    (tmp_path / ".git").mkdir()
+    with connect() as cluster, pytest.raises(BatchFilesError, match="1 file was saved .*repository metadata"):
+        list(cluster.map(1, script="mkdir -p .git clone/.git; touch .git/config clone/.git/config", output_dir=tmp_path))
+    assert (os.listdir(tmp_path / ".git"), os.listdir(tmp_path / "clone/.git")) == ([], ["config"])

@@ -1,4 +1,4 @@
-import { type FileHandle, mkdtemp, open, readdir, readFile, rm } from "node:fs/promises";
+import { type FileHandle, mkdtemp, open, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
@@ -42,4 +42,10 @@ test("a disk error while syncing the directory is reported", async () => {
 test("a file with the longest possible name can be downloaded", async () => {
   await download("n".repeat(255));
   expect(await readdir(directory)).toEqual(["n".repeat(255)]);
+});
+
+test.each([0o600, 0o400])("a download does not widen the mode %d of the file that it replaces", async (mode) => {
+  await writeFile(join(directory, "out"), "old", { mode });
+  await download("out");
+  expect((await stat(join(directory, "out"))).mode & 0o777).toBe(mode);
 });

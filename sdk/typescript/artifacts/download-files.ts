@@ -2,6 +2,7 @@ import { hash } from "node:crypto";
 import { constants } from "node:fs";
 import { type FileHandle, lstat, open, rename, rm } from "node:fs/promises";
 import { basename, dirname } from "node:path";
+import { allowedMode } from "./allowed-mode.ts";
 import type { DownloadFiles, PartialFile } from "./download.ts";
 
 /** Downloads to this machine's files. */
@@ -22,7 +23,9 @@ export const systemDownloadFiles: DownloadFiles = {
     const partial = `${dirname(path)}/.${stem}.${tag}.part`;
     // Windows does not define O_NOFOLLOW.
     const { O_RDWR, O_CREAT, O_NOFOLLOW = 0 } = constants;
-    return new SystemPartialFile(partial, path, await open(partial, O_RDWR | O_CREAT | O_NOFOLLOW, 0o666));
+    // The owner must be able to resume the download.
+    const mode = (allowedMode(path) & 0o666) | 0o600;
+    return new SystemPartialFile(partial, path, await open(partial, O_RDWR | O_CREAT | O_NOFOLLOW, mode));
   },
 };
 
@@ -85,7 +88,8 @@ class SystemPartialFile implements PartialFile {
   async finish({ executable, modifiedAt }: Parameters<PartialFile["finish"]>[0]): Promise<void> {
     const { mode, atime } = await this.#file.stat();
     // Grant execute permission to everyone that the umask allows to read the file.
-    if (executable) await this.#file.chmod(mode | ((mode & 0o444) >> 2));
+    const wanted = (executable ? mode | ((mode & 0o444) >> 2) : mode) & allowedMode(this.#path);
+    if (wanted !== (mode & 0o777)) await this.#file.chmod(wanted);
     if (modifiedAt !== undefined) await this.#file.utimes(atime, new Date(modifiedAt));
     await this.#file.sync();
     await this.#file.close();

@@ -15,3 +15,7 @@ export function isLocalName(name: string, platform: NodeJS.Platform = process.pl
 
 /** Returns a key that is equal for all names that macOS or Windows may treat as one, such as `Maß`, `MASS` and `mass`. */
 export const foldedName = (name: string): string => name.toLowerCase().toUpperCase().normalize("NFD");
+
+/** Whether a version control system keeps its history, settings and hooks under this name. HFS+ ignores format characters. */
+export const isRepositoryMetadata = (name: string): boolean =>
+  /^\.(GIT|HG|SVN|JJ|BZR)$/.test(foldedName(name).replace(/\p{Cf}/gu, ""));

@@ -28,9 +28,11 @@ import { type BatchWork, specOfWork } from "./work.ts";
 export interface LocalFiles {
   /**
    * Files, directories, and patterns with `*`, `?` and `**`. Directories and patterns skip hidden files. The paths that the items
-   * receive are relative to the deepest directory that contains everything that you specify.
+   * receive are relative to `baseDir`.
    */
   readonly files: string | readonly string[];
+  /** The base directory of the files. Default: the deepest directory that contains everything that you specify. */
+  readonly baseDir?: string | undefined;
 }
 
 type Items = Iterable<unknown> | number | LocalFiles;
@@ -108,7 +110,7 @@ export function batchClient({ context, once, route }: ClientDeps & { readonly ro
       typeof items === "number"
         ? items
         : areFiles(items)
-          ? findFiles([items.files].flat(), outputDir)
+          ? findFiles([items.files].flat(), outputDir, items.baseDir)
           : jsonList(items);
     const isFiles = typeof list === "object" && "paths" in list;
     const size = typeof list === "number" ? list : isFiles ? list.paths.length : list.bytes.length;
@@ -122,7 +124,8 @@ export function batchClient({ context, once, route }: ClientDeps & { readonly ro
     const fields = await (isFiles ? uploadFiles(list, send, signal) : itemFields(list, send, signal));
     const spec = { ...((isFiles || outputDir !== undefined) && { keepFiles: true }), ...program, ...fields };
     signal?.throwIfAborted();
-    const submission = { ...options, key, spec, defaultName: keyedName("batch", key) };
+    const annotations = { ...options.annotations, ...(isFiles && list.annotations) };
+    const submission = { ...options, annotations, key, spec, defaultName: keyedName("batch", key) };
     const create = (batch: Unnamed<Batch>) => client.of(batches).create(batch, { fieldValidation: "Strict" });
     return (await createOnce(batches, submission, create, context)).object;
   }

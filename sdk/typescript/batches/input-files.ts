@@ -1,17 +1,21 @@
 /** Adapter: finds the local files that are the items of a Batch, and uploads them. */
-import { closeSync, fstatSync, openSync, readdirSync, readSync, realpathSync, statSync } from "node:fs";
+import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, realpathSync, statSync } from "node:fs";
 import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import { maxItems } from "#api/batch-limits.ts";
 import { errorMessage } from "#api/error-message.ts";
+import { annotations } from "#api/labels.ts";
 import { checkRelativePath } from "#api/paths.ts";
 import { type SendUpload, upload } from "#sdk/source/upload.ts";
 import { InputPacker, maxInputBytes } from "#stores/batch-inputs.ts";
 import { BatchFilesError } from "./batches.ts";
+import { overwriteError } from "./inferred-base.ts";
 import { type ItemFields, itemFields } from "./items.ts";
 
 export interface FoundFiles {
-  /** The deepest directory that contains everything that was specified. */
+  /** By default, the deepest directory that contains everything that was specified. */
   readonly base: string;
+  /** Annotations for the Batch, with which any client can later save its files safely. */
+  readonly annotations: Readonly<Record<string, string>>;
   /** The sorted paths below `base`, with `/` as the separator. */
   readonly paths: readonly string[];
   readonly sizeBytes: number;
@@ -39,7 +43,7 @@ const wildcard = (segment: string): RegExp =>
  * @param outputDir is not searched, so that a second run does not process the results of the first
  * @throws BatchFilesError
  */
-export function findFiles(patterns: readonly string[], outputDir?: string): FoundFiles {
+export function findFiles(patterns: readonly string[], outputDir?: string, baseDir?: string): FoundFiles {
   const sizes = new Map<string, number>();
   const skipped = outputDir === undefined ? undefined : resolve(outputDir);
   let [matches, hidden] = [0, 0];
@@ -84,11 +88,12 @@ export function findFiles(patterns: readonly string[], outputDir?: string): Foun
     return root;
   }
 
-  let base: string | undefined;
+  let base = baseDir === undefined ? undefined : resolve(baseDir);
   for (const pattern of patterns) {
     try {
       const root = expand(pattern);
       for (base ??= root; !isInside(base, root); base = dirname(base)) {
+        if (baseDir !== undefined) throw new Error(`it is outside the base directory ${base}`);
         if (base === dirname(base)) throw new Error("it is on another drive than the preceding files");
       }
     } catch (cause) {
@@ -108,7 +113,19 @@ export function findFiles(patterns: readonly string[], outputDir?: string): Foun
       `the input files are larger than ${maxInputBytes / 2 ** 30} GiB; divide them among several Batches`,
     );
   }
-  return { base: base ?? "", paths, sizeBytes, hidden };
+  const found = { base: base ?? "", paths, sizeBytes, hidden, annotations: {} };
+  // The base of a single directory or pattern does not depend on the files in it.
+  const isList = patterns.length > 1 || sizes.has(resolve(patterns[0] ?? ""));
+  if (base === undefined || baseDir !== undefined || !isList) return found;
+  if (skipped !== undefined) checkEditInPlace(found, skipped);
+  return { ...found, annotations: { [annotations.inferredBaseDir]: realpathSync(base) } };
+}
+
+/** In a list of files that are edited in place, one file from elsewhere moves the base above the output directory. */
+function checkEditInPlace({ base, paths }: FoundFiles, outputDir: string): void {
+  if (isInside(outputDir, base) || !paths.some((path) => isInside(outputDir, join(base, path)))) return;
+  const taken = paths.find((path) => existsSync(join(outputDir, path)));
+  if (taken !== undefined) throw overwriteError(join(outputDir, taken), base);
 }
 
 /** @throws BatchFilesError if a file cannot be read; the errors of {@link upload} */

@@ -1,18 +1,32 @@
 /** Adapter: saves the files of a Batch's items in a local directory. The names come from user code, so they are hostile. */
 import { createHash } from "node:crypto";
-import { closeSync, lstatSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import {
+  closeSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { filesPageBytes } from "#api/batch-limits.ts";
 import { BoundedMap } from "#api/bounded-map.ts";
 import { ClaimedPaths } from "#api/claimed-paths.ts";
 import type { ItemFile, ItemResult, ResultsPage } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
+import { annotations } from "#api/labels.ts";
 import { checkRelativePath, reservedDirectory } from "#api/paths.ts";
 import { resultsPath } from "#api/results-api.ts";
-import { foldedName, isLocalName } from "#sdk/artifacts/local-names.ts";
+import { allowedMode } from "#sdk/artifacts/allowed-mode.ts";
+import { foldedName, isLocalName, isRepositoryMetadata } from "#sdk/artifacts/local-names.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { requestFromStore, withRetries } from "#sdk/source/upload.ts";
 import { BatchFilesError } from "./batches.ts";
+import { isAmbiguous, overwriteError } from "./inferred-base.ts";
 
 /** After a retry, consecutive items alternate between a few segments. */
 const cachedPages = 4;
@@ -33,16 +47,17 @@ export class OutputFolder {
   count = 0;
   readonly #root: string;
   readonly #claims = new ClaimedPaths();
-  /** The directories that are known not to be links. */
-  readonly #directories = new Set<string>();
+  /** The directories that are known not to be links, and whether each was empty before any file was saved. */
+  readonly #directories = new Map<string, boolean>();
   #conflicts = 0;
   #firstConflict = "";
 
   /** Creates the directory, so that a wrong path is reported before any item runs. @throws BatchFilesError */
   constructor(directory: string) {
-    this.#root = resolve(directory);
     try {
       mkdirSync(directory, { recursive: true });
+      this.#root = realpathSync(directory);
+      this.#directories.set(this.#root, readdirSync(directory).length === 0);
     } catch (error) {
       throw fileError(`create the output directory "${directory}"`, error);
     }
@@ -72,12 +87,14 @@ export class OutputFolder {
         `Batch ${name} does not keep the files of its items, because spec.keepFiles is not set`,
       );
     }
+    const base = batch.metadata.annotations?.[annotations.inferredBaseDir];
     const read = contentReader(batch, context, signal);
     for await (const page of pages) {
       const lines = [...page];
       for (const line of lines) {
-        const { index, files = [] } = JSON.parse(line) as ItemResult;
+        const { index, input, files = [] } = JSON.parse(line) as ItemResult;
         for (const file of files) {
+          if (base !== undefined) this.#checkOverwrite(file.path, input ?? file.path, base);
           await this.#save(index, file, read(file)).catch((error: unknown) => {
             throw fileError(`save "${file.path}" of item ${index} of Batch ${name}`, error);
           });
@@ -85,6 +102,12 @@ export class OutputFolder {
       }
       yield lines;
     }
+  }
+
+  #checkOverwrite(path: string, input: string, base: string): void {
+    const target = join(this.#root, path);
+    if (existsSync(target) && [path, input].some((each) => isAmbiguous(each, base, this.#root)))
+      throw overwriteError(target, base);
   }
 
   async #save(index: number, { path, digest, executable }: ItemFile, content: AsyncIterable<Buffer>): Promise<void> {
@@ -96,7 +119,10 @@ export class OutputFolder {
     if (claim.kind === "duplicate") return;
     let target = claim.kind === "free" ? this.#prepare(path) : undefined;
     if (target === undefined) {
-      const other = claim.kind === "taken" ? `a file of item ${claim.index}` : "an existing file, directory or link";
+      const local = path.split("/").some(isRepositoryMetadata)
+        ? "the repository metadata of an existing directory"
+        : "an existing file, directory or link";
+      const other = claim.kind === "taken" ? `a file of item ${claim.index}` : local;
       if (this.#conflicts++ === 0) this.#firstConflict = `${what} conflicts with ${other}`;
       // No item can use the reserved name. The number separates an item's names that differ only in case.
       const copy = claim.kind === "taken" && claim.index === index ? `-${this.#conflicts}` : "";
@@ -104,7 +130,7 @@ export class OutputFolder {
       if (target === undefined) throw new BatchFilesError(`cannot save ${what}, because it conflicts with ${other}`);
     }
     const partial = join(dirname(target), `${reservedDirectory}-${process.pid}-${partials++}.part`);
-    const descriptor = openSync(partial, "wx", executable ? 0o777 : 0o666);
+    const descriptor = openSync(partial, "wx", (executable ? 0o777 : 0o666) & allowedMode(target));
     try {
       const hash = createHash("sha256");
       try {
@@ -125,18 +151,26 @@ export class OutputFolder {
     this.count++;
   }
 
-  /** Creates the parents of a file, and returns its local path. Returns undefined if anything but a regular file is in the way. */
+  /**
+   * Creates the parents of a file, and returns its local path. Returns undefined if anything but a regular file is in the way, or
+   * if the file is repository metadata for a directory that already had files.
+   */
   #prepare(path: string): string | undefined {
+    const isProtected = (entry: string) =>
+      isRepositoryMetadata(basename(entry)) &&
+      !this.#directories.get(dirname(entry)) &&
+      !path.startsWith(`${reservedDirectory}/`);
     for (let end = path.indexOf("/"); end >= 0; end = path.indexOf("/", end + 1)) {
       const directory = join(this.#root, path.slice(0, end));
       if (this.#directories.has(directory)) continue;
+      if (isProtected(directory)) return undefined;
       const found = lstatSync(directory, { throwIfNoEntry: false });
       if (found === undefined) mkdirSync(directory, { recursive: true });
       else if (!found.isDirectory()) return undefined;
-      this.#directories.add(directory);
+      this.#directories.set(directory, found === undefined || readdirSync(directory).length === 0);
     }
     const target = join(this.#root, path);
-    return lstatSync(target, { throwIfNoEntry: false })?.isFile() === false ? undefined : target;
+    return isProtected(target) || lstatSync(target, { throwIfNoEntry: false })?.isFile() === false ? undefined : target;
   }
 }
 

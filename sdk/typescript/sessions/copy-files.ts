@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { createReadStream, type Stats } from "node:fs";
 import { lstat, mkdir, open, readdir, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { allowedMode } from "#sdk/artifacts/allowed-mode.ts";
 import type { CopyFiles } from "#sdk/local-files.ts";
 
 /** Returns undefined if the path does not exist. */
@@ -30,7 +31,7 @@ export const systemCopies: CopyFiles = {
     const target = (await found(stat(path))) === undefined ? path : await realpath(path);
     // The temporary name does not contain the real name, which may already have the maximum length.
     const temporary = join(dirname(target), `.krt-${randomUUID()}`);
-    const file = await open(temporary, "wx", mode);
+    const file = await open(temporary, "wx", mode & allowedMode(target));
     try {
       for await (const piece of content) await file.writeFile(piece);
       await file.close();

@@ -2,7 +2,7 @@
 
 import { join, sep } from "node:path";
 import type { CopyFiles } from "#sdk/local-files.ts";
-import { foldedName, isLocalName } from "../artifacts/local-names.ts";
+import { foldedName, isLocalName, isRepositoryMetadata } from "../artifacts/local-names.ts";
 import { OperationFailedError } from "./errors.ts";
 import type { Sandbox } from "./sandbox.ts";
 
@@ -27,6 +27,8 @@ export interface FolderCopyDeps {
 /** Overlapping the transfers hides the round trips, which dominate the time for small files. */
 const maxTransfers = 16;
 const notUtf8 = "its name is not valid UTF-8";
+const repositoryMetadata =
+  "it is repository metadata, and the local folder is not empty; to copy it, specify it as the source";
 export const specialFile = "it is a pipe, socket or device";
 
 type Outcome = CopyProblem | undefined;
@@ -85,6 +87,7 @@ export class FolderCopy {
     const { files, session } = this.#deps;
     const entries = await Array.fromAsync(session.listFiles(from));
     await files.makeDirectory(to);
+    const skipsMetadata = entries.some(({ name }) => isRepositoryMetadata(name)) && (await files.list(to)).length > 0;
     const byFoldedName = new Map<string, string>();
     for (const { name, kind, mode, validName } of entries) {
       const [remote, local] = [remoteJoin(from, name), join(to, name)];
@@ -96,6 +99,7 @@ export class FolderCopy {
         if (validName === false) return skipped(remote, notUtf8);
         if (kind === "Symlink" || kind === "Other")
           return skipped(remote, kind === "Other" ? specialFile : "it is a link");
+        if (skipsMetadata && isRepositoryMetadata(name)) return skipped(remote, repositoryMetadata);
         if (!isLocalName(name)) return failed(remote, "its name is not valid on this machine");
         if (twin !== undefined && (await isSameEntry(files, to, twin, name))) {
           return failed(remote, `the local file system treats its name as identical to ${twin}`);

@@ -34,6 +34,24 @@ export const sessionScenarios: Scenarios = {
     expect(Buffer.concat(chunks).toString()).toBe("23");
   },
 
+  async "a download does not widen permissions, and replaces repository metadata only if asked"({
+    open,
+    directory,
+    shell,
+  }) {
+    const session = await open();
+    await session.exec("mkdir -p project/.git; cd project; echo theirs | tee .git/config > key; chmod 755 key");
+    const out = `${directory}/repository`;
+    expect(await session.downloadFolder("project", out)).toMatchObject({ fileCount: 2, skipped: [] });
+    await shell("cd repository; echo mine | tee .git/config > key; chmod 600 key");
+    expect((await session.downloadFolder("project", out)).skipped).toEqual([
+      { path: "project/.git", reason: expect.stringContaining("repository metadata") },
+    ]);
+    expect(await shell("cd repository; cat .git/config key; stat -c %a key")).toBe("mine\ntheirs\n600\n");
+    await session.downloadFolder("project/.git", `${out}/.git`);
+    expect(await shell("cat repository/.git/config")).toBe("theirs\n");
+  },
+
   async "a folder is uploaded and downloaded, and no link leads out of it"({ open, directory, shell }) {
     const session = await open();
     await shell(`mkdir -p in/bin in/empty out outside; echo tool > in/bin/tool; chmod 755 in/bin/tool; echo secret > outside/key

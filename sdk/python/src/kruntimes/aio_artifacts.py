@@ -17,6 +17,7 @@ from .aio_runs import get_run
 from .aio_transport import IDLE_TIMEOUT
 from .deprecation import deprecated
 from .errors import ARTIFACT_NOT_READABLE, ArtifactDamagedError, ArtifactNotReadableError, KruntimesError, StatusError, TransportError
+from .folders import open_replacement
 from .requests import Request, resource_path
 from .retries import Backoff
 
@@ -88,7 +89,7 @@ class _Download:
 def _replacing(path: Path) -> Iterator[_Download]:
     partial = f"{os.fspath(path)}.{uuid.uuid4().hex[:8]}.part"
     try:
-        with open(partial, "wb") as file:
+        with open_replacement(partial, path) as file:
             yield _Download(file)
         os.replace(partial, path)
     finally:

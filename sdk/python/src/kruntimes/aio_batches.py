@@ -66,10 +66,11 @@ class AsyncBatchMethods(AsyncFeature):
         settings = _settings(args, env, parallelism, item_timeout_seconds, backoff_limit_per_index, max_failed_indexes)
         whole = merged(settings, {"ttlSecondsAfterFinished": MAP_TTL_SECONDS, **(spec or {})})
         folder = None if output_dir is None else OutputFolder(output_dir)
-        completed = await self._batch_spec(items, whole, script, code, handler, runtime, True, output_dir)
+        completed, annotations = await self._batch_spec(items, whole, script, code, handler, runtime, True, output_dir)
         if completed is None:
             return
-        batch = await create_once(self._api, "batches", new_batch(completed, key or uuid.uuid4().hex, name, labels), name is not None)
+        wanted = new_batch(completed, key or uuid.uuid4().hex, name, labels, annotations)
+        batch = await create_once(self._api, "batches", wanted, name is not None)
         name, is_complete = batch["metadata"]["name"], False
         try:
             async with aclosing(self._batch_pages(batch, {"order": "index" if ordered else "finished"}, True, folder)) as pages:
@@ -117,8 +118,8 @@ class AsyncBatchMethods(AsyncFeature):
         Batch's spec, and `key` is an idempotency key.
         """
         settings = _settings(args, env, parallelism, item_timeout_seconds, backoff_limit_per_index, max_failed_indexes)
-        completed = await self._batch_spec(items, merged(settings, spec), script, code, handler, runtime, False)
-        wanted = new_batch(completed or {}, key or uuid.uuid4().hex, name, labels)
+        completed, annotations = await self._batch_spec(items, merged(settings, spec), script, code, handler, runtime, False)
+        wanted = new_batch(completed or {}, key or uuid.uuid4().hex, name, labels, annotations)
         return info_of(await create_once(self._api, "batches", wanted, name is not None))
 
     async def get_batch(self, name: str) -> BatchInfo:
@@ -222,8 +223,8 @@ class AsyncBatchMethods(AsyncFeature):
         runtime: str | None,
         needs_results: bool,
         output_dir: str | os.PathLike[str] | None = None,
-    ) -> Object | None:
-        """Completes the spec, and uploads what does not fit into it. Returns None if there are no results to wait for."""
+    ) -> tuple[Object | None, dict[str, str]]:
+        """Uploads what does not fit into the spec, and returns the spec and the annotations. The spec is None if there is nothing to run."""
         if script is not None and code is not None:
             raise TypeError("set only one of script and code")
         lines, files = None, None
@@ -237,7 +238,7 @@ class AsyncBatchMethods(AsyncFeature):
         if files or output_dir is not None:
             spec = merged({"keepFiles": True}, spec) if output_dir is not None else {"keepFiles": True, **spec}
         if needs_results and count == 0:
-            return None
+            return None, {}
         found = None if code is None else await to_thread(read_code, code, handler or "handle", runtime, None, None)
         chosen = found.runtime if found else runtime or spec.get("runtime", "bash")
         pool = await read_unless(self._api, 403, resource_path(self.namespace, "runtimes", chosen))
@@ -259,7 +260,7 @@ class AsyncBatchMethods(AsyncFeature):
         }
         if files:
             given["items"] = await _stored_files(files, send)
-        return merged(given, spec)
+        return merged(given, spec), files.annotations if files else {}
 
     async def _batch_pages(
         self, batch: Object, query: dict[str, str], follow: bool, folder: OutputFolder | None
@@ -281,7 +282,7 @@ class AsyncBatchMethods(AsyncFeature):
                     return
 
     async def _save_files(self, batch: Object, results: list[ItemResult], folder: OutputFolder) -> list[ItemResult]:
-        steps = folder.save(results)
+        steps = folder.save(results, batch["metadata"].get("annotations", {}))
         while key := await to_thread(next, steps, ""):
             folder.add_page(key, base64.b64decode((await self._batch_page(batch, {"files": key}))["data"]))
         return results

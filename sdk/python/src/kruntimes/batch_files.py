@@ -9,12 +9,12 @@ import re
 import stat
 import sys
 import uuid
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
 from contextlib import suppress
 
 from .batches import MAX_ITEMS, MAX_LIST_BYTES
 from .errors import KruntimesError
-from .folders import folded_name, is_local_name
+from .folders import folded_name, is_local_name, is_repository_metadata, open_replacement
 from .models import ItemFile, ItemResult
 
 _PIECE_BYTES = 16 * 1024 * 1024
@@ -22,6 +22,7 @@ _MAX_INPUT_BYTES = 640 * _PIECE_BYTES
 _PAGE_BYTES = 2 * 1024 * 1024
 _CACHED_PAGES = 4
 _RESERVED = ".kruntimes"
+_INFERRED_BASE = "kruntimes.io/inferred-base-dir"
 _UNPRINTABLE = re.compile("[\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff\ufffd]")
 
 
@@ -33,12 +34,36 @@ class LocalFiles:
     """Items that are files on this machine. Each item runs in a separate directory that has its file, and receives the file's path.
 
     Specify files, directories, and patterns with `*`, `?` and `**`. Directories and patterns skip hidden files. The paths that
-    the items receive are relative to the deepest directory that contains everything that you specify.
+    the items receive are relative to `base_dir`.
     """
 
-    def __init__(self, *paths: str | os.PathLike[str]) -> None:
+    def __init__(self, *paths: str | os.PathLike[str], base_dir: str | os.PathLike[str] | None = None) -> None:
         self.paths = tuple(os.fspath(path) for path in paths)
         """The files, directories and patterns."""
+        self.base_dir = base_dir
+        """The base directory of the files. Default: the deepest directory that contains everything that you specify."""
+
+
+def _is_inside(directory: str, path: str) -> bool:
+    return os.path.normcase(os.path.join(path, "")).startswith(os.path.normcase(os.path.join(directory, "")))
+
+
+def _is_ambiguous(path: str, base: str, output_dir: str) -> bool:
+    """Whether the output directory has a file at `path`, and also at the path that a base further up would give."""
+    segments = base.split(os.sep)[1:]
+    return os.path.exists(os.path.join(output_dir, path)) and any(
+        os.path.exists(os.path.join(output_dir, parents, path))
+        # A directory can contain another with the same name, which explains the second file.
+        and (os.path.join(output_dir, parents) == base or not os.path.exists(os.path.join(base, parents)))
+        for parents in (os.sep.join(segments[start:]) for start in range(len(segments)))
+    )
+
+
+def _overwrite_error(target: str, base: str) -> BatchFilesError:
+    return BatchFilesError(
+        f"the output for another file would overwrite {target}, because paths are relative to {base}, which was inferred from the "
+        "input files; set base_dir in LocalFiles, or use another output directory"
+    )
 
 
 class InputFiles:
@@ -46,10 +71,13 @@ class InputFiles:
 
     def __init__(self, files: LocalFiles, output_dir: str | os.PathLike[str] | None) -> None:
         self._skipped = None if output_dir is None else os.path.abspath(output_dir)
-        self._base, found = "", set[str]()
+        self._base = "" if files.base_dir is None else os.path.abspath(files.base_dir)
+        found = set[str]()
         for pattern in files.paths:
             try:
                 root, matches = self._expand(pattern)
+                if files.base_dir is not None and not _is_inside(self._base, root):
+                    raise ValueError(f"it is outside the base directory {self._base}")
                 self._base = os.path.commonpath([self._base or root, root])
             except (OSError, ValueError) as error:
                 raise BatchFilesError(f"cannot use {pattern!r} as input: {error}") from error
@@ -62,6 +90,19 @@ class InputFiles:
                 raise BatchFilesError(f"cannot use {path!r} as input: the path is reserved, or is not printable UTF-8; rename the file")
         if len(found) > MAX_ITEMS or sum(map(os.path.getsize, found)) > _MAX_INPUT_BYTES:
             raise BatchFilesError(f"the input exceeds {MAX_ITEMS} files or {_MAX_INPUT_BYTES >> 30} GiB; divide it among several Batches")
+        # The base of a single directory or pattern does not depend on the files in it.
+        is_inferred = files.base_dir is None and (len(files.paths) > 1 or any(map(os.path.isfile, files.paths)))
+        self.annotations = {_INFERRED_BASE: os.path.realpath(self._base)} if is_inferred else {}
+        """Annotations for the Batch, with which any client can later save its files safely."""
+        if is_inferred and self._skipped is not None:
+            self._check_edit_in_place(found, self._skipped)
+
+    def _check_edit_in_place(self, found: set[str], output_dir: str) -> None:
+        """In a list of files that are edited in place, one file from elsewhere moves the base above the output directory."""
+        if not _is_inside(output_dir, self._base) and any(_is_inside(output_dir, file) for file in found):
+            for path in self.paths:
+                if os.path.exists(target := os.path.join(output_dir, path)):
+                    raise _overwrite_error(target, self._base)
 
     def _expand(self, pattern: str) -> tuple[str, list[str]]:
         """Returns the directory in which the search began, and the files."""
@@ -125,13 +166,16 @@ class OutputFolder:
     """Saves the files of items. The names come from user code, so they are hostile."""
 
     def __init__(self, directory: str | os.PathLike[str]) -> None:
-        self._root = os.path.abspath(directory)
+        self._root = os.path.realpath(directory)
         self._owners: dict[str, tuple[int, str | None]] = {}
         """The item and the digest for each path. A directory has no digest."""
+        self._was_empty: dict[str, bool] = {}
+        """Whether each directory was empty before any file was saved."""
         self._pages: dict[str, bytes] = {}
         self._conflicts, self._first_conflict = 0, ""
         try:
             os.makedirs(directory, exist_ok=True)
+            self._was_empty[self._root] = not os.listdir(directory)
         except OSError as error:
             raise BatchFilesError(f"cannot create the output directory: {error}") from error
 
@@ -146,10 +190,14 @@ class OutputFolder:
         if len(self._pages) > _CACHED_PAGES:
             del self._pages[next(iter(self._pages))]
 
-    def save(self, results: Sequence[ItemResult]) -> Generator[str, None, None]:
+    def save(self, results: Sequence[ItemResult], annotations: Mapping[str, str]) -> Generator[str, None, None]:
         """Saves the files of the results. It yields the key of each page that it needs, and expects `add_page` before it continues."""
+        base = annotations.get(_INFERRED_BASE)
         for result in results:
             for file in result.files or ():
+                if base and os.path.exists(existing := os.path.join(self._root, file.path)):
+                    if any(_is_ambiguous(path, base, self._root) for path in (file.path, result.input or file.path)):
+                        raise _overwrite_error(existing, base)
                 what = f"{file.path!r} of item {result.index}"
                 try:
                     if target := self._target(result.index, file, what):
@@ -172,7 +220,9 @@ class OutputFolder:
             self._owners[key] = (index, file.digest)
             if target := self._prepare(file.path):
                 return target
-        other = "an existing file, directory or link" if owner is None else f"a file of item {owner[0]}"
+        is_metadata = any(map(is_repository_metadata, file.path.split("/")))
+        local = "the repository metadata of an existing directory" if is_metadata else "an existing file, directory or link"
+        other = local if owner is None else f"a file of item {owner[0]}"
         self._conflicts += 1
         self._first_conflict = self._first_conflict or f"{what} conflicts with {other}"
         copy = f"-{self._conflicts}" if owner and owner[0] == index else ""
@@ -181,10 +231,18 @@ class OutputFolder:
         raise BatchFilesError(f"cannot save {what}, because it conflicts with {other}")
 
     def _prepare(self, path: str) -> str | None:
-        """Creates the parents of a file, and returns its local path. Returns None if anything but a regular file is in the way."""
+        """Creates the parents of a file, and returns its local path. Returns None if anything but a regular file is in the way, or
+        if the file is repository metadata for a directory that already had files.
+        """
+
+        def is_protected(directory: str, name: str) -> bool:
+            return is_repository_metadata(name) and not self._was_empty[directory] and not path.startswith(f"{_RESERVED}/")
+
         *parents, name = path.split("/")
         directory = self._root
         for parent in parents:
+            if is_protected(directory, parent):
+                return None
             directory = os.path.join(directory, parent)
             with suppress(FileExistsError):
                 os.mkdir(directory)
@@ -192,6 +250,10 @@ class OutputFolder:
             # A junction on Windows is a directory that redirects, like a link.
             if not stat.S_ISDIR(info.st_mode) or getattr(info, "st_reparse_tag", 0) == 0xA0000003:
                 return None
+            if directory not in self._was_empty:
+                self._was_empty[directory] = not os.listdir(directory)
+        if is_protected(directory, name):
+            return None
         target = os.path.join(directory, name)
         return target if not os.path.lexists(target) or stat.S_ISREG(os.lstat(target).st_mode) else None
 
@@ -199,7 +261,7 @@ class OutputFolder:
         partial = os.path.join(os.path.dirname(target), f"{_RESERVED}-{uuid.uuid4().hex}.part")
         digest, at, end = hashlib.sha256(), file.offset, file.offset + file.size_bytes
         try:
-            with open(partial, "xb", opener=lambda path, flags: os.open(path, flags, 0o777 if file.executable else 0o666)) as output:
+            with open_replacement(partial, target, 0o777 if file.executable else 0o666) as output:
                 while at < end:
                     page, start = divmod(at, _PAGE_BYTES)
                     if (key := f"{file.segment}.{page}") not in self._pages:

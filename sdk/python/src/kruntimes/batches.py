@@ -66,13 +66,15 @@ def merged(given: Mapping[str, Any], other: Mapping[str, Any] | None) -> dict[st
     return spec
 
 
-def new_batch(spec: Mapping[str, Any], key: str, name: str | None, labels: Mapping[str, str] | None) -> dict[str, Any]:
+def new_batch(
+    spec: Mapping[str, Any], key: str, name: str | None, labels: Mapping[str, str] | None, annotations: Mapping[str, str] | None = None
+) -> dict[str, Any]:
     if not re.fullmatch(r"[\w.:+/=-]{1,255}", key, re.ASCII):
         raise StatusError(400, "BadRequest", "the key must be 1 to 255 letters, digits or any of . : + / = _ -")
     metadata = {
         "name": name or f"batch-{hashlib.sha256(key.encode()).hexdigest()[:10]}",
         "labels": dict(labels or {}),
-        "annotations": {DIGEST: digest_of(spec if name is None else [spec, key])},
+        "annotations": {**(annotations or {}), DIGEST: digest_of(spec if name is None else [spec, key])},
     }
     return {"apiVersion": "kruntimes.io/v1alpha1", "kind": "Batch", "metadata": metadata, "spec": spec}
 

@@ -8,8 +8,10 @@ import re
 import threading
 import unicodedata
 from collections.abc import Generator
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
+from typing import BinaryIO
 
 from .errors import OperationFailedError
 from .models import FolderResult, SkippedEntry
@@ -19,6 +21,7 @@ MAX_ENTRIES = 1_000_000
 NAMED_FAILURES = 5
 NOT_UTF8 = "its name is not valid UTF-8"
 SPECIAL_FILE = "it is a pipe, socket or device"
+REPOSITORY_METADATA = "it is repository metadata, and the local folder is not empty; to copy it, specify it as the source"
 INVALID_ON_WINDOWS = re.compile(
     r'[<>:"\\|?*\x00-\x1f]|[. ]\Z|\A(con|conin\$|conout\$|prn|aux|nul|com[1-9¹²³]|lpt[1-9¹²³]) *(\.|\Z)'
     r"|\A(?=[^.]{1,8}(\.[^.]{1,3})?\Z)[^.]+~[0-9]+(\.|\Z)",
@@ -127,6 +130,18 @@ def is_local_name(name: str, system: str = os.name) -> bool:
 def folded_name(name: str) -> str:
     """Returns a key that is equal for all names that macOS or Windows may treat as one, such as `Maß`, `MASS` and `mass`."""
     return unicodedata.normalize("NFD", name.lower().upper())
+
+
+def is_repository_metadata(name: str) -> bool:
+    """Whether a version control system keeps its history, settings and hooks under this name. HFS+ ignores format characters."""
+    return "".join(each for each in folded_name(name) if unicodedata.category(each) != "Cf") in (".GIT", ".HG", ".SVN", ".JJ", ".BZR")
+
+
+def open_replacement(partial: str | os.PathLike[str], target: str | os.PathLike[str], mode: int = 0o666) -> BinaryIO:
+    """Creates the file that will replace `target`. It never gets more permissions than `target` has."""
+    with suppress(OSError):
+        mode &= os.stat(target).st_mode
+    return open(partial, "xb", opener=lambda path, flags: os.open(path, flags, mode))
 
 
 def reason_not_to_write(directory: Path, name: str, twin: str | None) -> str | None:
