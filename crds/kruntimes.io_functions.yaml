@@ -312,8 +312,11 @@ spec:
                                       items:
                                         type: string
                                         maxLength: 256
+                                    maskOutputs:
+                                      description: If true, a Secret's value in an output is replaced with `***`, instead of failing the Run.
+                                      type: boolean
                                     maskedSecret:
-                                      description: Name of a Secret whose values are masked in logs. This has an effect only if the Secret is in the Runtime's `spec.secrets`.
+                                      description: Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.
                                       type: string
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                       minLength: 1

@@ -13,11 +13,12 @@ import type { Check } from "./check.ts";
 import { compileLive } from "./live-templates.ts";
 import type { Lookups } from "./lookups.ts";
 import { controllingWorkflowRun } from "./ownership.ts";
+import { submittedSchemaErrors, withSubmitted } from "./submitted-workflows.ts";
 import { admitted, verdictOf } from "./verdict.ts";
 
 export const checkWorkflowRun: Check<WorkflowRun> = async (
   { object, namespace, requester },
-  { lookups, controller },
+  { lookups: stored, controller },
 ) => {
   if (object.metadata.annotations?.[annotations.restoredFrom] !== undefined) {
     // A restored run uses its archived definition, so its Workflow may have changed or been deleted.
@@ -25,6 +26,9 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
     const message = `the annotation ${annotations.restoredFrom} is set by kruntimes; remove it to start a new run, or create a Retry action to continue the archived run`;
     return { kind: "forbidden", message };
   }
+  const schemaErrors = submittedSchemaErrors(object);
+  if (schemaErrors.length > 0) return verdictOf(schemaErrors);
+  const { lookups, unusedErrors } = withSubmitted(object, stored);
   const { jobs } = object.spec;
   const errors = jobs === undefined ? [] : await lookups.inSlices(findingErrors({ jobs }));
   if (errors.length > 0) return verdictOf(errors);
@@ -33,7 +37,7 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
   const contextErrors = await githubContextErrors(object, compiled?.plan, (name) => lookups.workflow(namespace, name));
   if (contextErrors.length > 0) return verdictOf(contextErrors);
   const warnings = compiled === undefined ? [] : await artifactWarnings(compiled.plan, namespace, lookups);
-  return verdictOf([], [...changedByYaml(object.spec), ...warnings]);
+  return verdictOf(unusedErrors(), [...changedByYaml(object.spec), ...warnings]);
 };
 
 /** Every step receives the context, so it must leave space for the step in a Run. */

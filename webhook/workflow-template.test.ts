@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { importGithub } from "#workflows/testing/github.ts";
 import type { Lookups } from "./lookups.ts";
 import { review } from "./review.ts";
 import { lookups } from "./testing/objects.ts";
@@ -28,4 +29,26 @@ test.each<[string, string | undefined, Lookups["mayStart"]]>([
       kind,
     });
   }
+});
+
+test("replacing the Workflow of another repository causes a warning", async () => {
+  const of = (server_url: string) => {
+    const settings = { context: { server_url, repository: "team/shop" } };
+    const { specs } = importGithub("on: push\njobs: {a: {runs-on: bash, steps: [{run: x}]}}", undefined, { settings });
+    return { ...workflow(), spec: specs.ci };
+  };
+  const [oldObject, object] = [of("https://one.example"), of("https://two.example")];
+  const request = {
+    operation: "UPDATE",
+    kind: "Workflow",
+    namespace: "default",
+    object,
+    oldObject,
+    requester: { username: "u", groups: [] },
+  } as const;
+  expect(
+    await review(request, { lookups: lookups({ mayStart: async () => ({ allowed: true }) }), controller: "c" }),
+  ).toMatchObject({
+    warnings: [expect.stringContaining("replaces a Workflow of one.example/team/shop")],
+  });
 });

@@ -3,6 +3,7 @@ import type { FieldError } from "#api/field-error.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
+import { importedFrom } from "#workflows/dialects.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
 import { type Check, checkCreatePermission, type Review } from "./check.ts";
@@ -19,7 +20,14 @@ export const checkWorkflow: Check<Workflow> = async (request, { lookups }) => {
     if (verdict.kind === "forbidden") return { ...verdict, message: `${verdict.message}, or remove the schedule` };
     if (verdict.kind !== "admitted") return verdict;
   }
-  return verdictOf([], [...changedByYaml(spec), ...(await usageWarnings(spec, request.namespace, lookups))]);
+  return verdictOf(
+    [],
+    [
+      ...changedByYaml(spec),
+      ...repositoryWarnings(request),
+      ...(await usageWarnings(spec, request.namespace, lookups)),
+    ],
+  );
 };
 
 export const checkAction: Check<Action> = async (request, { lookups }) => {
@@ -41,4 +49,11 @@ async function newErrors<T extends Workflow | Action>(
   // Ignore the messages, because they list alternatives that the update may change.
   const isOld = ({ path, type }: FieldError) => before.some((was) => was.path === path && was.type === type);
   return (await compile(object)).filter((error) => !isOld(error));
+}
+
+/** This is not an error, because a repository can be renamed. */
+function repositoryWarnings({ object, oldObject }: Review<Workflow>): string[] {
+  const [before, after] = [oldObject && importedFrom(oldObject.spec), importedFrom(object.spec)];
+  if (before === undefined || after === undefined || before === after) return [];
+  return [`this Workflow of ${after} replaces a Workflow of ${before}; to keep both, give them different names`];
 }

@@ -17,3 +17,4 @@ export const hasRunNumbers = (spec: WorkflowSpec): boolean => spec.github !== un
 
 export { withRootContext } from "./github/plan/root-context.ts";
 export { withRunNumbers } from "./github/plan/run-numbers.ts";
+export { importedFrom } from "./github/repository.ts";

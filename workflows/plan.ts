@@ -34,6 +34,8 @@ export interface ConcurrencyPlan {
   readonly cancelInProgress: Flag;
   /** Evaluates to `single` or `max`. */
   readonly queue?: Template;
+  /** Returns the repository that the group belongs to. Without one, the group applies to the whole namespace. */
+  repository?(values: ContextValues): string | undefined;
 }
 
 /** Programs that `shell` can name. */

@@ -89,9 +89,16 @@ export const WorkflowRunGithub = Type.Object(
       description:
         "Members of the `github` context, such as `sha`, `ref`, `event_name` and `event`. They replace the members in the Workflow. At most 128 KiB.",
     }),
+    workflows: Type.Optional(
+      Opaque({
+        description:
+          "The specs of the GitHub workflows that were submitted with this run, by the names of their Workflows. The run uses them instead of the stored specs. `krt workflow run -f` sets this field.",
+        maxProperties: 101,
+      }),
+    ),
   },
   {
     description:
-      "The event and the commit of this run, if its Workflow was imported from GitHub Actions or calls such a Workflow.",
+      "The event, the commit and the workflow files of this run, if its Workflow was imported from GitHub Actions or calls such a Workflow.",
   },
 );

@@ -149,9 +149,9 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
     await requireRuntimesOf(object, ` of ${nameOf(manifest)}`, manifests, cluster);
   }
   const { rethrowWithInputAdvice } = await import("../inputs/set-inputs.ts");
-  const hasEvents = manifests.some(({ defaultContext }) => defaultContext !== undefined);
-  const submitted = hasEvents ? (await import("../github/submission.ts")).withEventsInRuns(plan) : plan;
-  const created = await submit(withLabels(submitted, flags), client, (text) => env.err.write(`${text}\n`)).catch(
+  const hasGithub = manifests.some(({ defaultContext }) => defaultContext !== undefined);
+  const send = hasGithub ? (await import("../github/submit.ts")).submitGithub : submit;
+  const created = await send(withLabels(plan, flags), client, (text) => env.err.write(`${text}\n`)).catch(
     rethrowWithInputAdvice,
   );
   return created.workflowRuns.map(({ metadata }) => metadata.name);

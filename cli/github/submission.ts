@@ -1,8 +1,12 @@
 /** Moves the event and the commit from the Workflows to their runs, because a cluster keeps a Workflow for later runs. */
+
+import { jsonBytes } from "#api/json.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
+import { maxSpecBytes } from "#api/validation/size.ts";
 import { overrideValue } from "#workflows/github/plan/run-values.ts";
+import { importedFrom } from "#workflows/github/repository.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import { entries, member } from "../manifests/members.ts";
 import type { Execution, Plan } from "../manifests/plan.ts";
@@ -20,7 +24,7 @@ export function withEventsInRuns({ definitions, executions }: Plan): Plan {
       return { ...execution, object: { ...execution.object, spec: runSpec(spec, first) } };
     const { workflow: _, workflow_ref: __, ...context } = contextOf(first);
     // A run has only one commit, so the workflows of other repositories must store theirs.
-    for (const other of others) if (contextOf(other).repository !== context.repository) kept.add(other);
+    for (const other of others) if (repositoryOf(other) !== repositoryOf(first)) kept.add(other);
     return { ...execution, object: { ...execution.object, spec: { ...spec, github: { context } } } };
   });
   const isMoved = (manifest: Manifest) => manifest.defaultContext !== undefined && !kept.has(manifest);
@@ -32,9 +36,31 @@ export function withEventsInRuns({ definitions, executions }: Plan): Plan {
   };
 }
 
+/** Copies the GitHub workflows into the runs that execute them. */
+export function withWorkflowsInRuns(
+  { definitions, executions }: Plan,
+  replacesStored: (manifest: Manifest) => boolean,
+): Plan {
+  const runs = executions.map((execution): Execution => {
+    if (execution.kind === "Run") return execution;
+    const { metadata, spec } = execution.object;
+    const inNamespace = definitions.filter(({ object }) => object.metadata.namespace === metadata.namespace);
+    const used = githubWorkflowsOf(spec, inNamespace);
+    if (spec.github === undefined || used.length === 0) return execution;
+    const specs = Object.fromEntries(used.map(({ object }) => [object.metadata.name, object.spec]));
+    const whole = { ...spec, github: { ...spec.github, workflows: { ...spec.github.workflows, ...specs } } };
+    // Workflows can be larger than a run. The run can then only use the stored Workflows, if this submission updates them.
+    if (jsonBytes(whole) > maxSpecBytes && used.every(replacesStored)) return execution;
+    return { ...execution, object: { ...execution.object, spec: whole } };
+  });
+  return { definitions, executions: runs };
+}
+
+export const repositoryOf = ({ object }: Manifest): string | undefined => importedFrom(object.spec as WorkflowSpec);
+
 const contextOf = ({ object }: Manifest) => (object.spec as WorkflowSpec).github?.settings?.context ?? {};
 
-/** Returns the submitted GitHub workflows that a run executes, directly or through the jobs of kruntimes Workflows. */
+/** Returns the submitted GitHub workflows that a run executes, directly or through calls. */
 function githubWorkflowsOf(spec: WorkflowRunSpec, definitions: readonly Manifest[]): Manifest[] {
   const calledBy = (caller: unknown) => entries(member(caller, "jobs")).map(([, job]) => member(job, "uses"));
   const names = new Set<unknown>([spec.workflowRef?.name, ...calledBy(spec)]);
@@ -44,7 +70,7 @@ function githubWorkflowsOf(spec: WorkflowRunSpec, definitions: readonly Manifest
       ({ resource, object }) => resource.kind === workflows.kind && object.metadata.name === name,
     );
     if (workflow?.defaultContext !== undefined) found.push(workflow);
-    else for (const called of calledBy(workflow?.object.spec)) names.add(called);
+    for (const called of calledBy(workflow?.object.spec)) names.add(called);
   }
   return found;
 }

@@ -17,6 +17,7 @@ import { defaultBranchContext, githubContext } from "../github/context.ts";
 import type { GithubOptions } from "../github/options.ts";
 import { hostingOf } from "../github/payload.ts";
 import { Sources } from "../github/sources.ts";
+import { whyTrial } from "../github/trial.ts";
 import type { Manifest } from "./manifest.ts";
 import { pastedProblem } from "./pasted.ts";
 import type { DialectFiles } from "./read.ts";
@@ -47,7 +48,7 @@ interface WorkflowFile extends Required<Pick<ParsedWorkflow, "workflow" | "locat
 /** What a workflow shares with all workflows that it calls. */
 interface CallTree {
   readonly settings: GithubSettings;
-  readonly defaultContext: Manifest["defaultContext"];
+  readonly submission: Required<Pick<Manifest, "defaultContext" | "whyTrial">> | undefined;
   readonly sources: Sources;
   /** Returns the name for messages of a file in the top-level workflow's repository. */
   fileName(path: string): string;
@@ -140,8 +141,13 @@ class Reader {
     }
     const settings = this.#settings(workflow, path, repository);
     const isSubmitted = this.#reading.target.kind === "cluster";
-    const defaultContext = isSubmitted ? defaultBranchContext(workflow.on, path, repository) : undefined;
-    const tree = { settings, defaultContext, sources, fileName, called: new Map() };
+    const submission = isSubmitted
+      ? {
+          defaultContext: defaultBranchContext(workflow.on, path, repository),
+          whyTrial: (storedRef?: unknown) => whyTrial(repository, this.#reading.options, storedRef),
+        }
+      : undefined;
+    const tree = { settings, submission, sources, fileName, called: new Map() };
     tree.called.set(`./${path}`, circular);
     await this.#convert({ ...parsed, path }, tree, { isCalled: false, onlyJobs });
   }
@@ -188,6 +194,7 @@ class Reader {
       settings: tree.settings,
       // GitHub does not run the schedule of another repository's workflow for this repository.
       schedule: target.kind === "lint" ? "check" : this.#isLocal || origin !== undefined ? "warn" : "store",
+      isTrial: tree.submission?.whyTrial() !== undefined,
       action: tree.sources.action,
       called: (uses) => tree.called.get(uses) ?? `a workflow can call at most ${maxCalledWorkflows} other workflows`,
       hasProgram: this.#isLocal ? files.hasProgram : undefined,
@@ -203,7 +210,7 @@ class Reader {
         file,
         resource: workflows as ResourceType<KubeObject>,
         object,
-        ...(tree.defaultContext && { defaultContext: tree.defaultContext }),
+        ...tree.submission,
         at: converted.locate,
         scalar: () => undefined,
         line: (number) => this.#found.texts.get(file)?.split(/\r?\n/, number)[number - 1] ?? "",

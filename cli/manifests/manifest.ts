@@ -15,6 +15,8 @@ export interface Manifest {
   readonly object: New<KubeObject> & { readonly [field: string]: unknown };
   /** For a GitHub workflow that is submitted to a cluster, the `github` context of runs that bring no event. */
   readonly defaultContext?: Readonly<Record<string, unknown>>;
+  /** For such a workflow, why it must not replace the stored Workflow. `storedRef` is the ref that the stored Workflow runs. */
+  whyTrial?(storedRef?: unknown): string | undefined;
   at(path: string, inText?: Position): Position;
   scalar(path: string): Scalar | undefined;
   /** Returns a line of the file, counting from 1. */

@@ -13,15 +13,23 @@ import { rejectionProblems } from "./rejection.ts";
 /** Reject a misspelled field instead of silently dropping it. */
 const strict = { fieldValidation: "Strict" } as const;
 
+/** Returns why an existing object must not be replaced. It is called again if the object changes before the update. */
+export type WhyKept = (manifest: Manifest, existing: KubeObject) => string | undefined;
+
 /**
  * Applies a plan to a persistent cluster. Creates or replaces the definitions, and then creates the executions.
  *
  * @param note called with the outcome for each definition
  * @throws ManifestError if the cluster rejects a manifest; StatusError for any other failure
  */
-export async function submit(plan: Plan, client: Client, note: (text: string) => void): Promise<Executions> {
+export async function submit(
+  plan: Plan,
+  client: Client,
+  note: (text: string) => void,
+  whyKept?: WhyKept,
+): Promise<Executions> {
   for (const manifest of plan.definitions) {
-    const done = await withFilePosition(manifest, () => createOrReplace(manifest, client));
+    const done = await withFilePosition(manifest, () => createOrReplace(manifest, client, whyKept));
     note(`${nameOf(manifest)} ${done}`);
   }
   const created: { runs: Executions["runs"][number][]; workflowRuns: Executions["workflowRuns"][number][] } = {
@@ -46,10 +54,8 @@ const added: ReadonlySet<string> = new Set([namespaces.kind, serviceAccounts.kin
 /** How many times an update is tried if it conflicts with another write, such as a status update. */
 const maxTries = 10;
 
-async function createOrReplace(
-  { resource, object }: Manifest,
-  client: Client,
-): Promise<"created" | "configured" | "unchanged"> {
+async function createOrReplace(manifest: Manifest, client: Client, whyKept?: WhyKept): Promise<string> {
+  const { resource, object } = manifest;
   const kind = client.of(resource);
   try {
     await kind.create(object, strict);
@@ -60,6 +66,8 @@ async function createOrReplace(
   const { name, namespace } = object.metadata;
   for (let tries = 1; ; tries++) {
     const existing = await kind.get({ name, namespace });
+    const reason = whyKept?.(manifest, existing);
+    if (reason !== undefined) return `not updated, because ${reason}`;
     try {
       const after: KubeObject = added.has(resource.kind)
         ? await kind.patch({ name, namespace }, addition(object, existing))

@@ -1,6 +1,7 @@
 import { isFromArchive } from "#api/archive-api.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { OwnerReference } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
@@ -11,6 +12,8 @@ import { plainJobs } from "#workflows/plain/jobs.ts";
 import type { PlainStep } from "#workflows/plain/model.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";
+import { submittedSpec } from "#workflows/submitted.ts";
+import { maxLevels } from "#workflows/uses.ts";
 import type { PlannedJob, PlannedStep } from "../protocol.ts";
 
 /** Fills in the values that a dialect provides for the title of a job or step. */
@@ -68,7 +71,7 @@ export async function runInputs(client: Client, namespace: string, name: string)
 }
 
 const workflowOf = async (client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> =>
-  (await frozenWorkflow(client, run)) ?? (await currentWorkflow(client, run));
+  (await frozenWorkflow(client, run)) ?? (await submittedWorkflow(client, run)) ?? (await currentWorkflow(client, run));
 
 async function frozenWorkflow(client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> {
   const name = run.status?.snapshotRef?.name;
@@ -78,6 +81,21 @@ async function frozenWorkflow(client: Client, run: WorkflowRun): Promise<Workflo
     : await orNothing(client.of(controllerRevisions).get({ name, namespace: run.metadata.namespace }));
   const read = revision && readSnapshot(revision, run);
   return read?.ok ? read.snapshot.workflow?.spec : undefined;
+}
+
+/** The top-level run has the submitted definitions of all workflows that it calls. */
+async function submittedWorkflow(client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> {
+  const { namespace } = run.metadata;
+  let root: WorkflowRun | undefined = run;
+  for (let level = 0; root !== undefined && level < maxLevels; level++) {
+    const owner: OwnerReference | undefined = root.metadata.ownerReferences?.find(
+      ({ kind }) => kind === workflowRuns.kind,
+    );
+    if (owner === undefined) return submittedSpec(root, run.spec.workflowRef?.name ?? "");
+    root = await orNothing(client.of(workflowRuns).get({ name: owner.name, namespace }));
+    if (root?.metadata.uid !== owner.uid) break;
+  }
+  return undefined;
 }
 
 async function currentWorkflow(client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> {

@@ -27,6 +27,7 @@ import { inputsOfRun } from "#workflows/run-inputs.ts";
 import { withStepLimit } from "#workflows/run-size.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { readSnapshot, type Snapshot, snapshotOf } from "#workflows/snapshot.ts";
+import { asSubmitted } from "#workflows/submitted.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { runValues } from "#workflows/values.ts";
 import { ownerOf } from "./family.ts";
@@ -98,9 +99,11 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
   /** Collects the current version of the Workflow that a root run executes, and of everything that it uses. */
   async function gather(run: WorkflowRun): Promise<{ workflow?: Workflow; spec?: Spec; used: CollectResult }> {
     const { namespace } = run.metadata;
+    // A cache can still have the previous version of a template that was applied just before the run was created.
     const finder = {
-      workflow: (name: string) => lookUp(informers.workflows, workflows, namespace, name),
-      action: (name: string) => lookUp(informers.actions, actions, namespace, name),
+      workflow: async (name: string) =>
+        asSubmitted(run, await orNothing(client.of(workflows).get({ name, namespace }))),
+      action: (name: string) => orNothing(client.of(actions).get({ name, namespace })),
     };
     const { jobs, workflowRef } = run.spec;
     const workflow = workflowRef && (await finder.workflow(workflowRef.name));

@@ -1,5 +1,9 @@
-import { ConcurrencyStatus, type JobStatus, maxListedJobs, type WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { boundOf } from "#api/schema.ts";
+import {
+  type ConcurrencyStatus,
+  type JobStatus,
+  maxListedJobs,
+  type WorkflowRunStatus,
+} from "#api/kinds/workflow-run.ts";
 import { timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { concurrencyMachine, concurrencyStatus, newMembership, restoreConcurrency } from "#machines/concurrency.ts";
@@ -8,10 +12,8 @@ import { queueConflict } from "#workflows/compile-concurrency.ts";
 import { type ContextValues, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import type { ConcurrencyPlan } from "#workflows/plan.ts";
 import { holds } from "../conditions.ts";
+import { groupName, maxGroup } from "./group-name.ts";
 import type { Turns } from "./groups.ts";
-
-/** The maximum length of a group's name. */
-const maxGroup = boundOf(ConcurrencyStatus.properties.group);
 
 /**
  * The concurrency group memberships of one run and its jobs during one pass. A member only gets its turn after its
@@ -62,7 +64,7 @@ export class GroupMemberships {
           : queues && cancelInProgress && queueConflict;
     const options = { ...(cancelInProgress && { cancelInProgress }), ...(queues && { queue: "max" as const }) };
     if (problem) reject(problem);
-    else this.#all.set(job, newMembership({ ...base, group, ...options }));
+    else this.#all.set(job, newMembership({ ...base, group: groupName(group, plan.repository?.(values)), ...options }));
   }
 
   /** Returns the memberships. Finished jobs are omitted. */

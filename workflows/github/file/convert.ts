@@ -48,6 +48,8 @@ export interface ConvertOptions extends ActionSources {
   readonly checksCluster?: boolean | undefined;
   /** Whether to store `on.schedule`, only to check it, or to warn about its errors. */
   readonly schedule: "store" | "check" | "warn";
+  /** Whether the spec is for one run only, so that its schedule has no effect. */
+  readonly isTrial?: boolean | undefined;
   /** Returns whether a secret has a value. The name is in upper case. Omit this function if that is not known. */
   readonly hasSecret?: ((name: string) => boolean) | undefined;
   /** Returns a called workflow by its full name, or a message that explains why it is not available. */
@@ -207,13 +209,14 @@ function scheduleOf({ workflow: { on }, options, problems }: Conversion): object
     ...errors.map(({ path, message, advice = "" }) => report(path.replace(/^spec\./, ""), message, advice)),
   );
   if (options.schedule !== "store" || schedule.length === 0) return [];
-  problems.push(
-    warning(
-      "on.schedule",
-      "the cluster will start the Workflow at these times",
-      "To stop the scheduled runs, delete the Workflow.",
-    ),
-  );
+  if (!options.isTrial)
+    problems.push(
+      warning(
+        "on.schedule",
+        "the cluster will start the Workflow at these times",
+        "To stop the scheduled runs, delete the Workflow.",
+      ),
+    );
   return schedule.map((entry) => ({
     ...entry,
     inputs: { github_event_name: "schedule", github_sha: "", github_event_schedule: entry.cron },

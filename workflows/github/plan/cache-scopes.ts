@@ -3,21 +3,25 @@ import { isObject } from "#api/json.ts";
 import { clip } from "#api/text.ts";
 import { builtinInfo } from "../../built-in-actions.ts";
 import type { StepRequest } from "../../runner-protocol.ts";
+import { repositoryUrl } from "../repository.ts";
 
 /**
  * As on GitHub, a run writes only to the scope of its own ref, and also reads the scopes of the base branch and the default branch.
  * Returns undefined if the step cannot use a cache.
  */
-export function cacheScopes({ task, native, interrupted, contexts: { github } }: StepRequest): string[] | undefined {
+export function cacheScopes(
+  { task, native, interrupted, contexts: { github } }: StepRequest,
+  remote?: string,
+): string[] | undefined {
   if (!mayUseCache(task) && interrupted === undefined) return undefined;
   // A kruntimes workflow has no branch.
   if (native) return ["workflows"];
-  const { server_url: server = "", repository = "", ref = "", head_ref: head, base_ref: base, event } = github;
+  const { ref = "", head_ref: head, base_ref: base, event } = github;
   const fallback = isObject(event) && isObject(event.repository) ? event.repository.default_branch : undefined;
   // Without an event file, all pull requests have the number 1.
   const own = String(ref).startsWith("refs/pull/") && head ? `${ref} from ${head}` : ref;
   const refs = [own, ...[base, fallback].filter(Boolean).map((branch) => `refs/heads/${branch}`)];
-  return [...new Set(refs.map((one) => clip(`${server}/${repository} ${one}`, 1024)))];
+  return [...new Set(refs.map((one) => clip(`${repositoryUrl(github, remote)} ${one}`, 1024)))];
 }
 
 /** Any action that is not built in can be a composite action. The last step runs leftover post scripts. */

@@ -21,9 +21,10 @@ import { scheduleErrors } from "../../schedule.ts";
 import { checkUsedName } from "../../used-name.ts";
 import { type Uses, useErrors } from "../../uses.ts";
 import { expressionsIn, GithubExpressionError } from "../expression.ts";
+import { repositoryId } from "../repository.ts";
 import { withDialect } from "./dialect.ts";
 import { isKnownEarly, mayHold } from "./early.ts";
-import { githubValues } from "./run-values.ts";
+import { type GithubValues, githubValues } from "./run-values.ts";
 import { strategyOf } from "./strategy.ts";
 import { conditionOf, flagOf, templateOf } from "./templates.ts";
 
@@ -183,6 +184,7 @@ function concurrencyOf({ concurrency }: Pick<JobForm, "concurrency">): { concurr
   return {
     concurrency: {
       group: templateOf(group),
+      repository: (values) => repositoryId((values as Partial<GithubValues>).githubRun?.settings),
       cancelInProgress: flagOf(rest["cancel-in-progress"]),
       ...(queue !== undefined && { queue: templateOf(queue) }),
     },

@@ -10,7 +10,7 @@ export function withRootContext(spec: WorkflowSpec, root: WorkflowRun): Workflow
   if (spec.github === undefined || given === undefined) return spec;
   const { settings } = spec.github;
   const own = settings?.context ?? {};
-  if (given.repository !== undefined && given.repository !== own.repository) return spec;
+  if (["server_url", "repository"].some((key) => given[key] !== undefined && given[key] !== own[key])) return spec;
   const context = { ...own, ...given };
   if (given.workflow_ref === undefined && typeof own.workflow_ref === "string")
     context.workflow_ref = own.workflow_ref.replace(/@.*/s, () => `@${context.ref}`);

@@ -18,6 +18,7 @@ from .sync_runs import get_run
 from .sync_transport import IDLE_TIMEOUT
 from .deprecation import deprecated
 from .errors import ARTIFACT_NOT_READABLE, ArtifactDamagedError, ArtifactNotReadableError, KruntimesError, StatusError, TransportError
+from .folders import open_replacement
 from .requests import Request, resource_path
 from .retries import Backoff
 
@@ -89,7 +90,7 @@ class _Download:
 def _replacing(path: Path) -> Iterator[_Download]:
     partial = f"{os.fspath(path)}.{uuid.uuid4().hex[:8]}.part"
     try:
-        with open(partial, "wb") as file:
+        with open_replacement(partial, path) as file:
             yield _Download(file)
         os.replace(partial, path)
     finally:

@@ -67,10 +67,11 @@ class BatchMethods(Feature):
         settings = _settings(args, env, parallelism, item_timeout_seconds, backoff_limit_per_index, max_failed_indexes)
         whole = merged(settings, {"ttlSecondsAfterFinished": MAP_TTL_SECONDS, **(spec or {})})
         folder = None if output_dir is None else OutputFolder(output_dir)
-        completed = self._batch_spec(items, whole, script, code, handler, runtime, True, output_dir)
+        completed, annotations = self._batch_spec(items, whole, script, code, handler, runtime, True, output_dir)
         if completed is None:
             return
-        batch = create_once(self._api, "batches", new_batch(completed, key or uuid.uuid4().hex, name, labels), name is not None)
+        wanted = new_batch(completed, key or uuid.uuid4().hex, name, labels, annotations)
+        batch = create_once(self._api, "batches", wanted, name is not None)
         name, is_complete = batch["metadata"]["name"], False
         try:
             with closing(self._batch_pages(batch, {"order": "index" if ordered else "finished"}, True, folder)) as pages:
@@ -118,8 +119,8 @@ class BatchMethods(Feature):
         Batch's spec, and `key` is an idempotency key.
         """
         settings = _settings(args, env, parallelism, item_timeout_seconds, backoff_limit_per_index, max_failed_indexes)
-        completed = self._batch_spec(items, merged(settings, spec), script, code, handler, runtime, False)
-        wanted = new_batch(completed or {}, key or uuid.uuid4().hex, name, labels)
+        completed, annotations = self._batch_spec(items, merged(settings, spec), script, code, handler, runtime, False)
+        wanted = new_batch(completed or {}, key or uuid.uuid4().hex, name, labels, annotations)
         return info_of(create_once(self._api, "batches", wanted, name is not None))
 
     def get_batch(self, name: str) -> BatchInfo:
@@ -223,8 +224,8 @@ class BatchMethods(Feature):
         runtime: str | None,
         needs_results: bool,
         output_dir: str | os.PathLike[str] | None = None,
-    ) -> Object | None:
-        """Completes the spec, and uploads what does not fit into it. Returns None if there are no results to wait for."""
+    ) -> tuple[Object | None, dict[str, str]]:
+        """Uploads what does not fit into the spec, and returns the spec and the annotations. The spec is None if there is nothing to run."""
         if script is not None and code is not None:
             raise TypeError("set only one of script and code")
         lines, files = None, None
@@ -238,7 +239,7 @@ class BatchMethods(Feature):
         if files or output_dir is not None:
             spec = merged({"keepFiles": True}, spec) if output_dir is not None else {"keepFiles": True, **spec}
         if needs_results and count == 0:
-            return None
+            return None, {}
         found = None if code is None else to_thread(read_code, code, handler or "handle", runtime, None, None)
         chosen = found.runtime if found else runtime or spec.get("runtime", "bash")
         pool = read_unless(self._api, 403, resource_path(self.namespace, "runtimes", chosen))
@@ -260,7 +261,7 @@ class BatchMethods(Feature):
         }
         if files:
             given["items"] = _stored_files(files, send)
-        return merged(given, spec)
+        return merged(given, spec), files.annotations if files else {}
 
     def _batch_pages(
         self, batch: Object, query: dict[str, str], follow: bool, folder: OutputFolder | None
@@ -282,7 +283,7 @@ class BatchMethods(Feature):
                     return
 
     def _save_files(self, batch: Object, results: list[ItemResult], folder: OutputFolder) -> list[ItemResult]:
-        steps = folder.save(results)
+        steps = folder.save(results, batch["metadata"].get("annotations", {}))
         while key := to_thread(next, steps, ""):
             folder.add_page(key, base64.b64decode((self._batch_page(batch, {"files": key}))["data"]))
         return results

@@ -14,7 +14,19 @@ from typing import Any
 from .sync_concurrency import Worker, to_thread, uninterrupted
 from .sync_files import FileMethods
 from .content import chunks_of
-from .folders import DEFAULT_MAX_BYTES, NOT_UTF8, SPECIAL_FILE, FolderReport, folded_name, reason_not_to_write, remote_join, walk
+from .folders import (
+    DEFAULT_MAX_BYTES,
+    NOT_UTF8,
+    REPOSITORY_METADATA,
+    SPECIAL_FILE,
+    FolderReport,
+    folded_name,
+    is_repository_metadata,
+    open_replacement,
+    reason_not_to_write,
+    remote_join,
+    walk,
+)
 from .models import FolderResult
 
 MAX_TRANSFERS = 16
@@ -94,6 +106,7 @@ class _FolderCopy:
     def _download_directory(self, remote: str, local: Path) -> None:
         entries = self._session.list_files(remote, details=True)
         to_thread(local.mkdir, parents=True, exist_ok=True)
+        skips_metadata = any(is_repository_metadata(entry.name) for entry in entries) and bool(os.listdir(local))
         by_folded_name: dict[str, str] = {}
         for entry in entries:
             self.report.count(entries=1)
@@ -107,6 +120,8 @@ class _FolderCopy:
                     self.report.skip(source, NOT_UTF8)
                 elif entry.kind not in ("File", "Directory"):
                     self.report.skip(source, "it is a link" if entry.kind == "Symlink" else SPECIAL_FILE)
+                elif skips_metadata and is_repository_metadata(entry.name):
+                    self.report.skip(source, REPOSITORY_METADATA)
                 elif reason := to_thread(reason_not_to_write, local, entry.name, twin):
                     self.report.fail(source, reason)
                 elif entry.kind == "Directory":
@@ -124,7 +139,7 @@ class _FolderCopy:
         # The temporary name does not contain the real name, which may already have the maximum length.
         temporary = local.with_name(f".krt-{uuid.uuid4()}")
         try:
-            with open(temporary, "xb", opener=lambda path, flags: os.open(path, flags, mode)) as file:
+            with open_replacement(temporary, local, mode) as file:
                 for chunk in self._counted(self._session.read_stream(remote)):
                     to_thread(file.write, chunk)
             os.replace(temporary, local)

@@ -62,6 +62,9 @@ test("an entry is immutable, and belongs to one repository and one set of paths"
   expect(reader.run("cat file")).toBe("first");
   const required = { ...inputs, "fail-on-cache-miss": "true" };
   await expect(job().uses(restore, { ...required, path: "other" })).rejects.toThrow("no cache entry matches");
+  await expect(job({ GITHUB_SERVER_URL: "https://git.example.com" }).uses(restore, required)).rejects.toThrow(
+    "no cache entry",
+  );
   await expect(job({ GITHUB_REPOSITORY: "acme/other" }).uses(restore, required)).rejects.toThrow("no cache entry");
 });
 

@@ -6,6 +6,7 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Parser } from "tar";
+import { defaultServer, repositoryUrl } from "../../repository.ts";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { hashOf } from "../../runner/system/glob.ts";
 import { isFile, namesIn, readText } from "../files.ts";
@@ -22,7 +23,11 @@ const sumFileOf = (archive: string) => archive.replace(/\.tar$/, ".sum");
 const statOf = (path: string) => statSync(path, { throwIfNoEntry: false });
 
 export function directoryStore(context: BuiltInContext, directory: string, patterns: string): CacheStore {
-  const version = versionOf(context, patterns);
+  const { GITHUB_SERVER_URL, GITHUB_REPOSITORY: repository, RUNNER_SOURCE } = context.env();
+  const url = repositoryUrl({ server_url: GITHUB_SERVER_URL || defaultServer, repository }, RUNNER_SOURCE);
+  // The version covers the repository's name, but not its server.
+  const unscoped = versionOf(context, patterns);
+  const version = !repository || url.startsWith(`${defaultServer}/`) ? unscoped : digest(`${url} ${unscoped}`);
   const limit = {
     bytes: (Number(context.env().RUNNER_CACHE_MIB) || defaultLimitMiB) * 2 ** 20,
     setting: "RUNNER_CACHE_MIB",
