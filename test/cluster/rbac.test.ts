@@ -78,7 +78,7 @@ const table: Record<string, Permissions> = {
   controller: {
     everywhere: [
       ...["runtimes", "workflows"].map((plural) => `${plural}.kruntimes.io ${read}`),
-      `actions.kruntimes.io ${follow}`,
+      `actions.kruntimes.io ${read}`,
       ...["runs", "persistentworkspaces", "workflowruns"].map(
         (plural) => `${plural}.kruntimes.io [get list watch create patch delete]`,
       ),

@@ -4,7 +4,7 @@
   verbs: [get, list, watch]
 - apiGroups: [kruntimes.io]
   resources: [actions]
-  verbs: [list, watch]
+  verbs: [get, list, watch]
 # To create and terminate the children of workflows and Functions, and to handle finalizers and TTLs. Excludes persistentworkspaces/use.
 - apiGroups: [kruntimes.io]
   resources: [runs, persistentworkspaces, workflowruns]

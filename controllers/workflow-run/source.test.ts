@@ -1,0 +1,18 @@
+import { expect, onTestFinished, test } from "vitest";
+import { workflows } from "#api/resources.ts";
+import { job, step, WorkflowStage } from "#test/model/arrangements/workflow-stage.ts";
+
+test("a run uses the Workflow that was applied before it, even if the cache has the previous version", async () => {
+  const ci = { jobs: { before: job([step("test")]) } };
+  const stage = new WorkflowStage({ spec: { workflowRef: { name: "ci" } }, workflows: { ci } }, () => "");
+  onTestFinished(() => stage.stop());
+  await stage.start();
+  const { plane } = stage;
+  await plane.settle();
+  plane.api.faults.onWatchEvent = ({ resource }) => ({ drop: resource === "workflows.kruntimes.io" });
+  const jobs = { before: null, after: job([step("test")]) };
+  await plane.client.of(workflows).patch({ name: "ci", namespace: "default" }, { spec: { jobs } });
+  await stage.exists();
+  await stage.until(async () => (await stage.subject()).status?.phase === "Running");
+  expect(Object.keys((await stage.subject()).status?.jobs ?? {})).toEqual(["after"]);
+});
