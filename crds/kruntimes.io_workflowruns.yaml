@@ -535,7 +535,7 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                 github:
-                  description: The event and the commit of this run, if its Workflow was imported from GitHub Actions or calls such a Workflow.
+                  description: The event, the commit and the workflow files of this run, if its Workflow was imported from GitHub Actions or calls such a Workflow.
                   type: object
                   required:
                     - context
@@ -543,6 +543,11 @@ spec:
                     context:
                       description: Members of the `github` context, such as `sha`, `ref`, `event_name` and `event`. They replace the members in the Workflow. At most 128 KiB.
                       type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    workflows:
+                      description: The specs of the GitHub workflows that were submitted with this run, by the names of their Workflows. The run uses them instead of the stored specs. `krt workflow run -f` sets this field.
+                      type: object
+                      maxProperties: 101
                       x-kubernetes-preserve-unknown-fields: true
                 caller:
                   description: What a GitHub workflow inherits from the job that calls it. The controller sets this field.
@@ -1319,7 +1324,10 @@ spec:
                               format: date-time
                       steps:
                         description: "Status of each step of the job. Each item of the list can have these fields, which docs/reference/workflow-run.md describes: name, phase, attempt, collision, runName, exitCode, continued, outputs, reason, message, startTime, completionTime, stopTime, pauseTime, title, warnings, gate, steps."
-                        x-kubernetes-preserve-unknown-fields: true
+                        type: array
+                        items:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
                 jobDetails:
                   description: Set if the jobs are too large for the status, in which case `jobs` is only a summary. `krt`, the console and the SDKs load the complete jobs automatically.
                   type: object

@@ -18,6 +18,7 @@ import { nextEvent } from "#machines/lib/observe.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { familyOf, isNeededBy } from "../family.ts";
 import { findDeadlocks, type Waiter } from "./deadlocks.ts";
+import { legacyGroupName } from "./group-name.ts";
 import { watchLeftovers } from "./leftovers.ts";
 import { byAge, groupKeyOf, groupsAround, idOf, type Member, membersOf } from "./members.ts";
 import { type GroupSeen, groupFacts, groupObservers } from "./observe-group.ts";
@@ -64,6 +65,9 @@ export function createGroups(
       if (members.length === 0) promised.delete(key);
       for (const member of members) wake(member.run);
     }
+    const legacy = new Set(old?.status?.trigger && membersOf(old).map(({ group }): string | undefined => group));
+    for (const waiter of legacy.size === 0 ? [] : cache.byIndex("waitsForGroup", run.metadata.namespace ?? ""))
+      if (membersOf(waiter).some(({ group }) => legacy.has(legacyGroupName(group)))) wake(waiter);
     // The member to cancel can be in another group than the member that has closed the cycle.
     for (const [newest] of deadlocksAround(run).values()) if (newest !== undefined) wake(newest.run);
   });
@@ -131,6 +135,13 @@ export function createGroups(
     );
   }
 
+  /** After an upgrade, a repository's group waits for the GitHub runs that joined it under its earlier name. */
+  function legacyMemberBefore({ run, group, phase }: Member, enclosing: readonly string[]): Member | undefined {
+    const name = legacyGroupName(group);
+    if (phase !== "Pending" || name === undefined || enclosing.includes(name)) return undefined;
+    return membersIn(groupKeyOf({ run, group: name })).find((one) => one.run.status?.trigger !== undefined);
+  }
+
   function turnOf(own: Member, cycle: Waiter[] | undefined, time: PassTime): ConcurrencyEvent | undefined {
     const key = groupKeyOf(own);
     const members = membersIn(key);
@@ -140,7 +151,8 @@ export function createGroups(
     const enclosing = enclosingGroups(own);
     // An empty group means that the cache no longer has this member, so its turn could not be reserved.
     if (first === undefined && !isDeadlocked(own, enclosing)) return undefined;
-    const seen = groupSeenBy(own, members, first, enclosing);
+    const inGroup = groupSeenBy(own, members, first, enclosing);
+    const seen = { ...inGroup, first: inGroup.first ?? legacyMemberBefore(own, enclosing) };
     const leftover = own.phase === "Pending" && seen.first === undefined ? leftoverBefore(own, time) : undefined;
     return nextEvent(concurrencyMachine, restoreConcurrency(membership), groupObservers, { ...seen, leftover, cycle });
   }
