@@ -79,6 +79,9 @@ export function archiveSelector(
     .join(",");
 }
 
+/** Returns the field selector for the archived runs that a Retry has created from the run with this UID. */
+export const retriesSelector = (uid: string): string => `status.restoredFrom.uid=${uid}`;
+
 /** The columns that follow the name in a table. They include the UID, because a Retry requires it. */
 export const archiveColumns: readonly Omit<Column, "description">[] = [
   { name: "Workflow", type: "string", jsonPath: ".spec.workflowRef.name" },

@@ -1,6 +1,8 @@
+import { keyOf } from "#api/meta.ts";
 import type { Controller } from "#kube/controller.ts";
 import type { Cancel } from "#kube/ports.ts";
 import { type Archiver, type ArchiveSettings, createArchiver } from "./archive/controller.ts";
+import { trackArchiveIdentity } from "./archive/identity.ts";
 import { createBatchController } from "./batch/controller.ts";
 import { createFunctionController } from "./function/index.ts";
 import { type ControllerDeps, createInformers, type Informers, startInformers } from "./informers.ts";
@@ -36,14 +38,27 @@ export interface Controllers {
 }
 
 /** Creates all controllers of the `controller` process, which share one set of caches. */
-export function createControllers(deps: ControllerDeps, settings: ControllerSettings): Controllers {
-  const informers = createInformers(deps);
-  const archiver = createArchiver(deps, informers, settings.archive);
+export function createControllers(base: ControllerDeps, settings: ControllerSettings): Controllers {
+  const informers = createInformers(base);
+  const identity = trackArchiveIdentity(base, informers, settings.pool);
+  const archiver = createArchiver(base, informers, identity, {
+    ...settings.archive,
+    onTurnedOff() {
+      for (const runtime of informers.runtimes.values()) pools.enqueue(keyOf(runtime));
+    },
+  });
+  const deps = { ...base, archiver };
   const hasContainers = settings.pool.cluster !== undefined;
   const workspaces = createPersistentWorkspace(deps, informers, hasContainers);
-  const pool = { ...settings.pool, hasArchive: deps.archive !== undefined };
+  const pool = {
+    ...settings.pool,
+    get hasArchive() {
+      return identity.hasArchive();
+    },
+  };
+  const pools = createRuntimePool(deps, informers, pool, workspaces.onPodRefused);
   const all = [
-    createRuntimePool(deps, informers, pool, workspaces.onPodRefused),
+    pools,
     createRunRecovery(deps, informers),
     createFunctionController(deps, informers, settings.pool.cluster?.installation),
     createBatchController(deps, informers),
@@ -80,6 +95,7 @@ export function createControllers(deps: ControllerDeps, settings: ControllerSett
     archiver,
     async start(signal) {
       await startInformers(informers, signal);
+      await identity.load(signal);
       for (const controller of all) controller.start(signal);
       if (resyncMs > 0 && !signal.aborted) scheduleResync();
       signal.addEventListener("abort", () => cancelResync?.(), { once: true });

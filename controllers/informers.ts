@@ -43,6 +43,14 @@ export interface ControllerDeps {
   readonly onPass?: (controller: string, ms: number) => void;
   /** Absent if the archive is disabled. */
   readonly archive?: Archive | undefined;
+  readonly archiver?: ArchiverState;
+}
+
+export interface ArchiverState {
+  /** Whether the configured database, or its absence, differs from the archive that the cluster has recorded. */
+  isMismatched(): boolean;
+  /** Whether the record of an archived run may lack its latest labels and annotations. */
+  isUpdating(run: WorkflowRun): boolean;
 }
 
 /** The caches that the controllers of one process share. Index values are `namespace/name`, except for owners, which are UIDs. */

@@ -1,4 +1,5 @@
 /** Reads objects that have left the cluster from the Archive API. */
+
 import {
   type ArchivedFamily,
   archivable,
@@ -6,12 +7,14 @@ import {
   archivedWorkflowRuns,
   maxArchivePage,
 } from "#api/archive-api.ts";
+import { hasArchiveFinalizer } from "#api/archive-state.ts";
 import { errorMessage } from "#api/error-message.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiVersion } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
+import { type Clock, sleep } from "#kube/ports.ts";
 import { type Client, type ListOptions, type ObjectRef, pathOf, type ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound, StatusError } from "#kube/transport.ts";
 
@@ -79,4 +82,18 @@ export async function listArchived(
     token = page.metadata.continue || undefined;
   } while (token !== undefined && items.length < limit);
   return { items, hasMore: token !== undefined };
+}
+
+/**
+ * Waits until a deleted run has been archived, so that its name is free again. The deletion has already succeeded, so this gives up
+ * silently after about five seconds, or if the caller may not read the run.
+ */
+export async function waitForArchival({ transport }: Client, ref: ObjectRef, clock: Clock): Promise<void> {
+  for (let polls = 0; polls < 100; polls++) {
+    const run = await transport
+      .request<WorkflowRun>({ method: "GET", path: pathOf(workflowRuns, ref) })
+      .catch(() => {});
+    if (!run?.metadata.deletionTimestamp || !hasArchiveFinalizer(run)) return;
+    await sleep(clock, 50);
+  }
 }

@@ -1,7 +1,8 @@
 import { archiveRoot } from "#api/archive-api.ts";
 import { methodNotAllowed } from "#apiserver/errors.ts";
 import type { Extensions } from "#apiserver/extensions.ts";
-import { handleArchiveRequest } from "#extension-api/archive/handler.ts";
+import { handleArchiveRequest, incompleteListWarning } from "#extension-api/archive/handler.ts";
+import { archiveOpenApi, archiveOpenApiKey } from "#extension-api/archive/openapi.ts";
 import type { ArchiveReader } from "#extension-api/archive/reader.ts";
 import type { Clock } from "#kube/ports.ts";
 
@@ -9,6 +10,12 @@ import type { Clock } from "#kube/ports.ts";
 export function localArchiveApi(reader: ArchiveReader, clock: Clock): Extensions {
   const reject = () => Promise.reject(methodNotAllowed());
   return {
-    [archiveRoot]: { handle: (request) => handleArchiveRequest(reader, request, clock), watch: reject, lines: reject },
+    [archiveRoot]: {
+      handle: (request) => handleArchiveRequest(reader, request, clock),
+      watch: reject,
+      lines: reject,
+      openApi: { [archiveOpenApiKey]: archiveOpenApi },
+      warningFor: incompleteListWarning,
+    },
   };
 }

@@ -1,9 +1,9 @@
-import { withArchive } from "#kube/archive-client.ts";
 import type { Connection } from "#sdk/cluster/connection.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { printable } from "#sdk/text.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
+import { withArchiveNotice } from "./archive-notice.ts";
 import { clusterError } from "./errors.ts";
 import type { ClusterFlags } from "./options.ts";
 
@@ -26,7 +26,7 @@ export async function inCluster<T>(
   const onWarning = warner(env);
   const connection = await env.connect({ file: flags.kubeconfig, context: flags.context, onWarning });
   const cluster = {
-    client: withArchive(connection.client),
+    client: withArchiveNotice(connection.client, env),
     server: connection.server,
     credentials: () => connection.credentials(),
     gateway: () => connection.gateway(),

@@ -1,26 +1,41 @@
 import { archivedWorkflowRuns } from "#api/archive-api.ts";
+import { archiveLease, identityRecordOf } from "#api/archive-identity.ts";
 import { sweepsWithoutArchive } from "#api/archive-references.ts";
 import { hasArchiveFinalizer } from "#api/archive-state.ts";
 import { labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
-import { pods } from "#kube/builtin.ts";
+import { leases, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
+import { orNothing } from "#kube/or-nothing.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
 import { broken, type Check, type Finding, orFine, warning } from "./finding.ts";
+import { deployments } from "./platform.ts";
 
 /** The archiver can wait for half of this time for a run's children. */
 const maxWaitMs = 120_000;
 
+/** The Archive API reports a wrong database itself, but the API does not exist if the Helm value was lost. */
+const lostArchive: Check = async (context) => {
+  // A local cluster has no Deployments.
+  const installed = (await orNothing(deployments(context))) ?? [];
+  const controller = installed.find(({ metadata }) => metadata.labels?.[labels.component] === "controller");
+  if (controller === undefined) return [];
+  const ref = archiveLease({ namespace: controller.metadata.namespace ?? "" });
+  const { mismatch } = identityRecordOf(await orNothing(context.client.of(leases).get(ref)));
+  return mismatch ? [broken(mismatch, "Set the Helm value archive.secretName again.")] : [];
+};
+
 /** Reports nothing if the archive is disabled. */
-export const archive: Check = async ({ client, clock, namespace, only }) => {
+export const archive: Check = async (context) => {
+  const { client, clock, namespace, only } = context;
   const advice =
     "Check the database, the Secret in archive.secretName, and the controller's log. Workflows keep running, but finished runs are not cleaned up.";
   try {
     await client.of(archivedWorkflowRuns).list({ namespace, limit: 1 });
   } catch (error) {
-    if (isNotFound(error)) return [];
+    if (isNotFound(error)) return lostArchive(context);
     if (!(error instanceof StatusError) || error.code < 500) throw error;
     return [broken(error.message, advice)];
   }

@@ -49,6 +49,10 @@ async function findings(change: typeof sound): Promise<string[]> {
 
 test.each<[typeof sound, string[]]>([
   [{}, []],
+  [
+    { "/kruntimes-archive": { metadata: { annotations: { "archive.kruntimes.io/mismatch": "lost" } } } },
+    ["BROKEN archive: lost"],
+  ],
   [{ "/version": { gitVersion: "v1.31.2", minor: "31+" } }, ["BROKEN versions: Kubernetes v1.31.2 is too old"]],
   [{ "/deployments": installed("0.9.0") }, ["warning versions: Kubernetes v1.34.4, kruntimes 0.9.0, krt 1.0.0"]],
   [

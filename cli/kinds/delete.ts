@@ -1,5 +1,6 @@
 import { isFromArchive } from "#api/archive-api.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { waitForArchival } from "#kube/archive-client.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
@@ -38,6 +39,7 @@ async function deleteObject(target: Target, cluster: ClusterContext): Promise<vo
   const uid = target.uid ?? (kind.includes && (await read(target, cluster)).object.metadata.uid);
   try {
     await client.of(kind.resource).delete({ name, namespace }, uid === undefined ? {} : { preconditions: { uid } });
+    if (kind.resource === workflowRuns) await waitForArchival(client, { name, namespace }, env.clock);
   } catch (error) {
     if (kind.resource !== workflowRuns || !isNotFound(error)) throw error;
     if (!isFromArchive((await read(target, cluster)).object)) throw error;

@@ -2,11 +2,11 @@ import { findCondition, isTrue } from "#api/conditions.ts";
 import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { isTerminal } from "#api/runs.ts";
-import { withArchive } from "#kube/archive-client.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { waitUntil } from "#sdk/cluster/watch.ts";
 import { adviceFor } from "../advice/reason-advice.ts";
+import { withArchiveNotice } from "../cluster/archive-notice.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { endOf } from "../cluster/run-end.ts";
 import { CliError } from "../errors.ts";
@@ -45,7 +45,7 @@ async function waitFor(target: Target, signal: AbortSignal, cluster: ClusterCont
   if (kind.includes) await read(target, cluster);
   if (kind.wait) return (await (await kind.wait()).wait(name, signal, cluster)) as Explained;
   // The outcome of a large run does not depend on its jobs, which would need more requests and another permission.
-  const client = withArchive(createSummaryClient(cluster.client.transport));
+  const client = withArchiveNotice(createSummaryClient(cluster.client.transport), cluster.env);
   const until = (object: Explained) => outcomeOf(kind, object) !== undefined;
   return waitUntil<Explained>(kind.resource, name, { until, signal }, { ...cluster, client });
 }

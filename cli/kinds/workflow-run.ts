@@ -1,6 +1,5 @@
 /** The verbs that differ for WorkflowRuns. */
 
-import { isFromArchive } from "#api/archive-api.ts";
 import { unknownUser } from "#api/identity.ts";
 import { kindRecords } from "#api/kind-records.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -41,8 +40,6 @@ function actionLines({ status }: WorkflowRun): string[] {
 /** Returns the tree of a run's jobs, followed by its waiting gates and its failures. */
 export async function treeLines(run: WorkflowRun, { expand }: VerbFlags, cluster: ClusterContext): Promise<string[]> {
   const { env } = cluster;
-  const { name, uid } = run.metadata;
-  if (isFromArchive(run)) env.err.write(`krt: showing the archived run ${name} with UID ${uid}\n`);
   const order = await orderOf(run, cluster);
   const used = await readUsedRuns(run, cluster);
   const options = { now: env.clock.now(), color: env.out.color, used, ...(order && { order }) };

@@ -93,7 +93,7 @@ export function missingParts(record: ArchiveRecord): string[] {
 }
 
 /** Removes the metadata that only has a meaning in the cluster. */
-function trim<T extends KubeObject>(object: T): T {
+export function trim<T extends KubeObject>(object: T): T {
   const all: ObjectMeta & { managedFields?: unknown } = object.metadata;
   const {
     managedFields: _fields,

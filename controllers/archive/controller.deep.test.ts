@@ -1,4 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
+import { archiveLease, identityAnnotations } from "#api/archive-identity.ts";
+import { sweepsWithoutArchive } from "#api/archive-references.ts";
 import { archiveFinalizer } from "#api/archive-state.ts";
 import { maxListedJobs } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
@@ -6,7 +8,8 @@ import { runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/r
 import type { Archive } from "#archive/port.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { type Controllers, createControllers } from "#controllers/index.ts";
-import { controllerRevisions, namespaces, pods } from "#kube/builtin.ts";
+import { ArchiveReader } from "#extension-api/archive/reader.ts";
+import { controllerRevisions, leases, namespaces, pods, replicaSets } from "#kube/builtin.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
@@ -316,3 +319,146 @@ test("a recreated namespace has the earlier runs only after a restore", async ()
   await restoreNamespace(client, database, "team", uid);
   expect(await archived("a", "team")).toBeDefined();
 });
+
+test("a run that is deleted unfinished stops at once, is archived as failed, and can be retried", async () => {
+  await start();
+  const { metadata } = await world.run("a", {
+    build: job(["s"]),
+    test: job(["s", "t"]),
+    deploy: job(["s"], { needs: ["test"] }),
+  });
+  await world.finish("a", "build", "s");
+  await elapse(1000);
+  failure = "down";
+  await remove();
+  await elapse(1000);
+  expect(await world.child("a", "test", "s")).toBeUndefined();
+  failure = undefined;
+  await elapse(30_000);
+  const record = await archived();
+  expect(record?.workflowRun.status).toMatchObject({
+    phase: "Failed",
+    message: "the WorkflowRun was deleted before it finished",
+    jobs: {
+      test: { phase: "Cancelled", steps: [{ phase: "Cancelled" }, { phase: "Skipped" }] },
+      deploy: { phase: "Skipped" },
+    },
+  });
+  expect(record?.runs.map(({ status }) => status?.phase).sort()).toEqual(["Cancelled", "Succeeded"]);
+  await retry(metadata.uid);
+  await elapse(1000);
+  expect((await world.status("a")).jobs).toMatchObject({
+    build: { phase: "Succeeded" },
+    test: { phase: "Running", attempt: 2 },
+  });
+});
+
+test("a run that started without the archive is archived if it is deleted while the controller is down", async () => {
+  await start({}, false);
+  await world.run("a", { build: job(["s"]) });
+  await start();
+  life?.abort();
+  await remove();
+  await start();
+  expect([await live(), (await archived())?.workflowRun.status?.phase]).toEqual([undefined, "Failed"]);
+});
+
+test("a run that is deleted without a finalizer is archived as failed", async () => {
+  await start();
+  await elapse(2000);
+  const run = { metadata: { name: "a", namespace }, spec: { jobs: { build: job(["s"]) } } };
+  await world.plane.client.of(workflowRuns).create(run);
+  await remove();
+  await elapse(1000);
+  expect((await archived())?.workflowRun.status).toMatchObject({ phase: "Failed" });
+});
+
+test.each(["a deletion", "a restart"])("a label that is added just before %s finds the archived run", async (event) => {
+  await start();
+  await failedRun();
+  if (event === "a restart") life?.abort();
+  await world.plane.client
+    .of(workflowRuns)
+    .patch({ namespace, name: "a" }, { metadata: { labels: { incident: "7" } } });
+  await (event === "a restart" ? start({ clusterRetentionSeconds: 0 }) : remove());
+  await elapse(30_000);
+  expect(await live()).toBeUndefined();
+  expect((await database.list({ labelSelector: "incident=7", limit: 9 })).items).toHaveLength(1);
+});
+
+const accept = (uid: string) =>
+  world.plane.client
+    .of(leases)
+    .patch(archiveLease(), { metadata: { annotations: { [identityAnnotations.accept]: uid } } });
+/** Leaves the cluster as a release without archive identities did. */
+const removeRecord = () => world.plane.client.of(leases).delete(archiveLease());
+
+function review(): Promise<string[]> {
+  const { client, clock } = world.plane;
+  return new ArchiveReader(database, { client, clock, logger, random: seededRandom(1) }).referencedEntries(namespace, [
+    "x",
+  ]);
+}
+
+async function useEmptyDatabase(): Promise<void> {
+  await database.close();
+  database = sqliteArchive(":memory:");
+}
+
+test.each<[string, () => Promise<unknown>]>([
+  ["this cluster uses archive", useEmptyDatabase],
+  ["this cluster already had an archive", () => removeRecord().then(useEmptyDatabase)],
+  ["older copy", async () => database.claim({ ...(await database.identity()), revision: 1 })],
+  [
+    "belongs to another cluster",
+    async () => removeRecord().then(async () => database.claim({ ...(await database.identity()), owner: "other" })),
+  ],
+])("nothing is deleted until an operator accepts the database (%s)", async (cause, change) => {
+  await start();
+  await failedRun({ ttlSecondsAfterFinished: 5 });
+  life?.abort();
+  await change();
+  await expect(review()).rejects.toThrow("unavailable");
+  await start({ clusterRetentionSeconds: 0 });
+  await accept("another");
+  await elapse(60_000);
+  await expect(review()).rejects.toThrow(cause);
+  expect([metric("mismatch"), await live()]).toEqual([1, expect.anything()]);
+
+  await accept((await database.identity()).uid);
+  await elapse(60_000);
+  expect([metric("mismatch"), await live(), await review()]).toEqual([0, undefined, []]);
+  expect(await archived()).toBeDefined();
+});
+
+test("the archive of an earlier release is adopted, and correcting the database needs no acceptance", async () => {
+  await start();
+  life?.abort();
+  await removeRecord();
+  await database.claim({ ...(await database.identity()), owner: "", revision: 1 });
+  const original = database;
+  database = sqliteArchive(":memory:");
+  await start();
+  expect(metric("mismatch")).toBe(1);
+  await database.close();
+  database = original;
+  await start();
+  expect([metric("mismatch"), await review()]).toEqual([0, []]);
+});
+
+test.each([true, false])(
+  "agents keep asking a lost archive until an operator turns it off (recorded: %s)",
+  async (isRecorded) => {
+    const ignoresArchive = async () =>
+      (await world.plane.client.of(replicaSets).list()).items.some(({ spec }) => sweepsWithoutArchive(spec.template));
+    await start();
+    await failedRun({ ttlSecondsAfterFinished: 5 });
+    if (!isRecorded) await removeRecord();
+    await start({}, false);
+    await elapse(60_000);
+    expect([metric("mismatch"), await ignoresArchive(), await live()]).toEqual([1, false, expect.anything()]);
+    await accept("none");
+    await elapse(60_000);
+    expect([metric("mismatch"), await ignoresArchive(), await live()]).toEqual([undefined, true, undefined]);
+  },
+);

@@ -1,22 +1,33 @@
-import { archivedAnnotation, archivedMark, archiveFinalizer, hasArchiveFinalizer } from "#api/archive-state.ts";
+import {
+  archivedAnnotation,
+  archivedMark,
+  archiveFinalizer,
+  hasArchiveFinalizer,
+  isArchived,
+} from "#api/archive-state.ts";
+import { isBatchDone } from "#api/batches.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { keyOf } from "#api/meta.ts";
-import { workflowRuns } from "#api/resources.ts";
+import { type KubeObject, keyOf } from "#api/meta.ts";
+import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Archive, ArchiveRecord } from "#archive/port.ts";
 import { mergeRecords } from "#archive/record.ts";
-import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import type { ArchiverState, ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { ownerOf } from "#controllers/workflow-run/family.ts";
 import { controllerRevisions, namespaces } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
+import type { ResourceType } from "#kube/resource.ts";
 import type { Metric } from "#process/metrics.ts";
-import { collectRecord, isSettled, missingParts } from "./collect.ts";
-import { createMaintenance } from "./maintenance.ts";
-import { awaitsArchive, patchMetadata, protect } from "./protection.ts";
+import { collectRecord, isSettled, missingParts, trim } from "./collect.ts";
+import { withFinalStatus } from "./deleted-run.ts";
+import type { IdentityTracker } from "./identity.ts";
+import { watchLateChanges } from "./late-changes.ts";
+import { createMaintenance, type MaintenanceOptions } from "./maintenance.ts";
+import { awaitsArchive, isUnarchived, patchMetadata, protect } from "./protection.ts";
 
 export interface ArchiveSettings {
   /** How long an archived run stays in the cluster after it has finished. By default, the archive causes no deletion. */
@@ -25,7 +36,7 @@ export interface ArchiveSettings {
   readonly retentionSeconds?: number;
 }
 
-export interface Archiver {
+export interface Archiver extends ArchiverState {
   readonly controllers: readonly Controller[];
   metrics(): Metric[];
 }
@@ -37,50 +48,68 @@ export const deletionTimeoutMs = 120_000;
 const settleTimeoutMs = 60_000;
 
 /**
- * Stores each finished run, and then marks it as archived. A crash between the two writes only repeats the first. If the archive
+ * Stores each finished or deleted run, and then marks it as archived. A crash between the two writes only repeats the first. If the archive
  * is disabled, this controller removes the remaining finalizers.
  */
-export function createArchiver(deps: ControllerDeps, informers: Informers, settings: ArchiveSettings = {}): Archiver {
+export function createArchiver(
+  deps: ControllerDeps,
+  informers: Informers,
+  identity: IdentityTracker,
+  settings: ArchiveSettings & Pick<MaintenanceOptions, "onTurnedOff">,
+): Archiver {
   const { archive, client, clock } = deps;
   const controller = createController({ name: "archive", reconcile, workers: 4, ...deps });
   const waiting = () => [...informers.workflowRuns.values()].filter(awaitsArchive);
-  const maintenance =
-    archive &&
-    createMaintenance(deps, archive, {
-      retentionSeconds: settings.retentionSeconds,
-      // Only the original record refers to the logs of the jobs that a restored run has kept, until that run is archived too.
-      keptUids: () =>
-        [...informers.workflowRuns.values()].flatMap((run) =>
-          ownerOf(run) === undefined ? (run.status?.restoredFrom?.uid ?? []) : [],
-        ),
-      onRecovery() {
-        for (const run of waiting()) controller.enqueue(keyOf(run));
-      },
-    });
+  const maintenance = createMaintenance(deps, identity, {
+    onTurnedOff: settings.onTurnedOff,
+    retentionSeconds: settings.retentionSeconds,
+    // Only the original record refers to the logs of the jobs that a restored run has kept, until that run is archived too.
+    keptUids: () =>
+      [...informers.workflowRuns.values()].flatMap((run) =>
+        ownerOf(run) === undefined ? (run.status?.restoredFrom?.uid ?? []) : [],
+      ),
+    onRecovery() {
+      for (const run of waiting()) controller.enqueue(keyOf(run));
+    },
+  });
   /** The records that are not stored yet, by UID. Deleting a namespace removes a run's children while the run still waits. */
   const unstored = new Map<string, ArchiveRecord>();
   let lostRuns = 0;
+  const lateChanges =
+    archive &&
+    watchLateChanges(deps, informers, async (run) => {
+      if (!maintenance.isUp()) throw new Error("the archive is unavailable");
+      if (isArchived(run)) return archive.relabel(trim(run), await identity.expected());
+      // The cache may have missed the end of the run.
+      const [stored] = (await archive.list({ uid: run.metadata.uid, limit: 1 })).items;
+      if (stored && archivedMark(stored.workflowRun) === archivedMark(run)) return undefined;
+      return store(archive, await collect(run));
+    });
 
   informers.workflowRuns.onChange((old, next) => {
     if (old !== undefined && old.metadata.uid !== next?.metadata.uid) unstored.delete(old.metadata.uid);
-    if (next !== undefined && (hasArchiveFinalizer(next) || (archive && awaitsArchive(next))))
-      controller.enqueue(keyOf(next));
+    if (next !== undefined && isDue(next)) controller.enqueue(keyOf(next));
   });
+
+  function isDue(run: WorkflowRun): boolean {
+    if (archive === undefined || !isUnarchived(run)) return hasArchiveFinalizer(run);
+    // The workflow-run controller protects a new run, and a second writer would only cause conflicts.
+    return awaitsArchive(run) || (!hasArchiveFinalizer(run) && (run.status?.phase ?? "Pending") !== "Pending");
+  }
 
   async function reconcile(key: string): Promise<Outcome> {
     const run = informers.workflowRuns.get(key);
-    if (run === undefined) return done;
+    if (run === undefined || !isDue(run)) return done;
+    if (archive === undefined || !isUnarchived(run)) return release(run);
+    if (!awaitsArchive(run)) return orNothing(protect(deps, informers, run)).then(() => done);
     const deleted = parseTime(run.metadata.deletionTimestamp);
-    if (archive === undefined || !awaitsArchive(run)) {
-      const isAboutToEnd = archive !== undefined && deleted === undefined && !hasEnded(run.status?.phase);
-      return hasArchiveFinalizer(run) && !isAboutToEnd ? release(run) : done;
-    }
     const outcome = await tryArchive(archive, run).catch(retry);
     if (outcome === "stored") return release(run, { annotations: { [archivedAnnotation]: archivedMark(run) } });
     // A run that finished before the archive was enabled has no finalizer yet.
     if (deleted === undefined) await orNothing(protect(deps, informers, run));
     if (deleted === undefined || !hasArchiveFinalizer(run)) return outcome;
     const leftMs = deleted + deletionTimeoutMs - clock.now();
+    if (leftMs > 0 && !hasEnded(run.status?.phase)) await stopChildren(run);
     if (leftMs > 0) return outcome.kind === "retry" ? retry(outcome.error, leftMs) : after(leftMs, "deletion timeout");
     await release(run);
     lostRuns++;
@@ -92,8 +121,27 @@ export function createArchiver(deps: ControllerDeps, informers: Informers, setti
     return done;
   }
 
-  async function tryArchive(to: Archive, run: WorkflowRun): Promise<"stored" | Outcome> {
-    const { uid, namespace = "", creationTimestamp = "", deletionTimestamp } = run.metadata;
+  /** A deletion must stop the work at once, but the garbage collector waits for the finalizer. */
+  async function stopChildren({ metadata }: WorkflowRun): Promise<void> {
+    if (metadata.finalizers?.includes("orphan")) return;
+    const children: [ResourceType<KubeObject>, readonly KubeObject[]][] = [
+      [runs, informers.runs.byIndex("ownerOfUnfinished", metadata.uid)],
+      [
+        workflowRuns,
+        informers.workflowRuns.byIndex("owner", metadata.uid).filter((run) => !hasEnded(run.status?.phase)),
+      ],
+      [batches, informers.batches.byIndex("owner", metadata.uid).filter((batch) => !isBatchDone(batch))],
+    ];
+    for (const [resource, objects] of children) {
+      for (const { metadata: child } of objects.filter((each) => each.metadata.namespace === metadata.namespace)) {
+        const preconditions = { uid: child.uid, resourceVersion: child.resourceVersion };
+        await orNothing(client.of(resource).delete(child, { preconditions }));
+      }
+    }
+  }
+
+  async function collect(run: WorkflowRun): Promise<ArchiveRecord> {
+    const { uid, namespace = "" } = run.metadata;
     const earlier = unstored.get(uid);
     const name = run.status?.snapshotRef?.name;
     const snapshot =
@@ -101,11 +149,23 @@ export function createArchiver(deps: ControllerDeps, informers: Informers, setti
       (name ? await orNothing(client.of(controllerRevisions).get({ namespace, name })) : undefined);
     const record = mergeRecords(earlier, collectRecord(informers, run, snapshot));
     if (informers.workflowRuns.get(keyOf(run))?.metadata.uid === uid) unstored.set(uid, record);
+    return record;
+  }
+
+  async function tryArchive(to: Archive, run: WorkflowRun): Promise<"stored" | Outcome> {
+    const record = await collect(run);
     // If every run waited for a connection timeout, a long queue would delay deletions without a bound.
-    if (!maintenance?.isUp()) return done;
-    if (deletionTimestamp === undefined && ageOf(run) < settleTimeoutMs && !isSettled(record))
+    if (!maintenance.isUp()) return done;
+    if (run.metadata.deletionTimestamp === undefined && ageOf(run) < settleTimeoutMs && !isSettled(record))
       return after(1000, "the children have not finished");
-    const { metadata: scope } = await client.of(namespaces).get({ name: namespace });
+    return store(to, record);
+  }
+
+  async function store(to: Archive, record: ArchiveRecord): Promise<"stored" | Outcome> {
+    const run = record.workflowRun;
+    const { uid, namespace = "", creationTimestamp = "" } = run.metadata;
+    const scope = (await orNothing(client.of(namespaces).get({ name: namespace })))?.metadata;
+    if (scope === undefined) return done;
     // A stale cache can still have the runs of an earlier namespace with this name.
     if ((scope.creationTimestamp ?? "") >= creationTimestamp) {
       if ((await orNothing(client.of(workflowRuns).get(run.metadata)))?.metadata.uid !== uid) return done;
@@ -114,7 +174,10 @@ export function createArchiver(deps: ControllerDeps, informers: Informers, setti
       // A Retry from the archive does not recreate the Runs of the jobs that it keeps, but their logs must stay available.
       const originUid = run.status?.restoredFrom?.uid;
       const origin = originUid ? await to.find(scope.uid, { kind: "WorkflowRun", uid: originUid }) : undefined;
-      await to.put(scope.uid, mergeRecords(origin && { ...origin, calledRuns: [] }, record));
+      const whole = mergeRecords(origin && { ...origin, calledRuns: [] }, withFinalStatus(record, clock.now()));
+      await to.put(scope.uid, whole, await identity.expected());
+      // Record the new revision before the run can leave the cluster, so that a backup without this run is recognized.
+      await identity.verify();
     } catch (error) {
       maintenance.check();
       throw error;
@@ -138,14 +201,21 @@ export function createArchiver(deps: ControllerDeps, informers: Informers, setti
     recordEvent(deps.recorder, workflowRuns, run, { type: "Warning", reason, message });
   }
 
-  const ageOf = ({ status }: WorkflowRun): number => clock.now() - (parseTime(status?.completionTime) ?? 0);
+  const ageOf = ({ metadata, status }: WorkflowRun): number =>
+    clock.now() - (parseTime(status?.completionTime ?? metadata.deletionTimestamp) ?? 0);
 
   function metrics(): Metric[] {
-    if (maintenance === undefined) return [];
+    if (!identity.hasArchive()) return [];
     const ages = waiting().map(ageOf);
     const oldestMs = ages.reduce((a, b) => Math.max(a, b), 0);
     return [
       metric("up", "gauge", "Whether the controller can write to the archive's database.", Number(maintenance.isUp())),
+      metric(
+        "mismatch",
+        "gauge",
+        "Whether the configured database is not the archive that the cluster has recorded.",
+        Number(identity.isMismatched()),
+      ),
       metric("waiting_runs", "gauge", "Number of finished WorkflowRuns that are not archived yet.", ages.length),
       metric(
         "oldest_waiting_seconds",
@@ -162,7 +232,12 @@ export function createArchiver(deps: ControllerDeps, informers: Informers, setti
     ];
   }
 
-  return { controllers: maintenance ? [controller, maintenance.controller] : [controller], metrics };
+  return {
+    controllers: [controller, maintenance.controller, ...(lateChanges ? [lateChanges.controller] : [])],
+    metrics,
+    isMismatched: identity.isMismatched,
+    isUpdating: (run) => lateChanges?.has(run) ?? false,
+  };
 }
 
 const metric = (name: string, type: "gauge" | "counter", help: string, value: number): Metric => ({

@@ -1,4 +1,5 @@
 /** Keeps the objects of a WorkflowRun in the cluster until the archive has them. */
+
 import { sweepsWithoutArchive } from "#api/archive-references.ts";
 import { archiveFinalizer, hasArchiveFinalizer, isArchived } from "#api/archive-state.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -7,17 +8,22 @@ import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { familyOf, ownerOf } from "#controllers/workflow-run/family.ts";
+import { isPlaceholder } from "#workflows/restored-run.ts";
 import { maxLevels } from "#workflows/uses.ts";
 
 /** How often postponed cleanup is checked again, in milliseconds. */
 export const holdRecheckMs = 15_000;
 
+/** Whether the archive lacks the current attempt of a top-level run. */
+export const isUnarchived = (run: WorkflowRun): boolean =>
+  ownerOf(run) === undefined && !isPlaceholder(run) && !isArchived(run);
+
 export const awaitsArchive = (run: WorkflowRun): boolean =>
-  hasEnded(run.status?.phase) && ownerOf(run) === undefined && !isArchived(run);
+  isUnarchived(run) && (hasEnded(run.status?.phase) || run.metadata.deletionTimestamp !== undefined);
 
 /**
- * Adds the finalizer if the run needs archiving with the given status. Call this before storing a final status, because a client
- * may delete the run as soon as it sees the result. Running runs have no finalizer, so deleting them needs no controller.
+ * Adds the finalizer if the run needs archiving with the given status. Call this before storing a status, because a client may
+ * delete the run as soon as it sees that status.
  *
  * @returns the current object
  */
@@ -27,8 +33,10 @@ export async function protect(
   run: WorkflowRun,
   status = run.status,
 ): Promise<WorkflowRun> {
-  if (deps.archive === undefined || hasArchiveFinalizer(run) || !awaitsArchive(status ? { ...run, status } : run))
+  if (deps.archive === undefined || hasArchiveFinalizer(run) || !isUnarchived(status ? { ...run, status } : run))
     return run;
+  // Until a Retry is stored, the archiver would remove the finalizer again. It adds the finalizer itself afterwards.
+  if (isArchived(run) && !hasEnded(status?.phase)) return run;
   return patchMetadata(deps, informers, run, { finalizers: [...(run.metadata.finalizers ?? []), archiveFinalizer] });
 }
 
@@ -46,12 +54,17 @@ export async function patchMetadata(
 }
 
 /** Whether automatic cleanup must keep a run and the objects that belong to it. */
-export function isHeld({ archive }: ControllerDeps, informers: Informers, run: WorkflowRun | undefined): boolean {
+export function isHeld(
+  { archive, archiver }: ControllerDeps,
+  informers: Informers,
+  run: WorkflowRun | undefined,
+): boolean {
+  if (run !== undefined && archiver?.isMismatched()) return true;
   if (archive === undefined || run === undefined) return false;
   const { parentOf } = familyOf(informers);
   let root = run;
   for (let level = 1; level < maxLevels; level++) root = parentOf(root) ?? root;
-  return !isArchived(root) || hasUnawareAgents(informers, root);
+  return !isArchived(root) || archiver?.isUpdating(root) || hasUnawareAgents(informers, root);
 }
 
 /** An agent that does not ask the archive would sweep the logs and artifacts of a run that has left the cluster. */

@@ -1,3 +1,4 @@
+import { sweepsWithoutArchive } from "#api/archive-references.ts";
 import { isTrue } from "#api/conditions.ts";
 import { hash8 } from "#api/hash.ts";
 import { jsonEqual } from "#api/json.ts";
@@ -125,7 +126,8 @@ export function createRuntimePool(
 
   function templateOf(runtime: Runtime) {
     const known = templates.get(runtime);
-    if (known !== undefined) return known;
+    // An operator can turn off the archive while the controller runs.
+    if (known !== undefined && sweepsWithoutArchive(known.template) === !settings.hasArchive) return known;
     const template = podTemplate(runtime, settings);
     const made = { template, hash: hash8(template) };
     templates.set(runtime, made);

@@ -90,6 +90,7 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
     const { metadata } = await client.of(namespaces).get({ name: namespace });
     let record: ArchiveRecord | undefined;
     try {
+      if (deps.archiver?.isMismatched()) throw new Error("the database is not this cluster's archive");
       record = await archive?.find(metadata.uid, { kind: "WorkflowRun", ...action.spec.workflowRef });
     } catch (error) {
       for (const each of waiting) await answering.send(each, { type: "ARCHIVE_UNAVAILABLE", now: clock.now() });

@@ -7,6 +7,7 @@ import {
   archiveRoot,
   archiveVersion,
   fromArchiveAnnotation,
+  maxArchivePage,
 } from "#api/archive-api.ts";
 import { referenceReviewsPath } from "#api/archive-references.ts";
 import { isObject } from "#api/json.ts";
@@ -68,6 +69,13 @@ export async function handleArchiveRequest(
   }
   const verbs = isWorkflowRun ? "the verbs get, list and delete" : "the verb get";
   throw new StatusError(failure(405, "MethodNotAllowed", `${plural} support only ${verbs}`));
+}
+
+/** A client that sets no limit expects all items, as it gets from other resources. */
+export function incompleteListWarning({ query }: ApiRequest, response: unknown): string | undefined {
+  const hasMore = isObject(response) && isObject(response.metadata) && response.metadata.continue !== undefined;
+  if (!hasMore || Number(query?.limit) > 0) return undefined;
+  return `the list is incomplete, because a page of the archive has at most ${maxArchivePage} runs; set limit and follow metadata.continue`;
 }
 
 function marked<T extends KubeObject>(object: T): T {

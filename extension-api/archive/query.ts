@@ -6,19 +6,25 @@ import type { ArchiveQuery } from "#archive/port.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { badRequest } from "../logs/errors.ts";
 
-const filters = new Map<string, (value: string) => Partial<ArchiveQuery>>([
+export interface ListQuery extends ArchiveQuery {
+  readonly namespace?: string;
+}
+
+const filters = new Map<string, (value: string) => Partial<ListQuery>>([
   ["metadata.name", (name) => ({ name })],
+  ["metadata.namespace", (namespace) => ({ namespace })],
   ["metadata.uid", (uid) => ({ uid })],
   ["spec.workflowRef.name", (workflow) => ({ workflow })],
   ["status.phase", (phase) => ({ phase })],
   ["status.reason", (reason) => ({ reason })],
+  ["status.restoredFrom.uid", (restoredFrom) => ({ restoredFrom })],
   ["nameContains", (nameContains) => ({ nameContains })],
   ["since", (text) => ({ since: timeOf("since", text) })],
   ["until", (text) => ({ until: timeOf("until", text) })],
 ]);
 
 /** Parses the parameters of a list. @throws StatusError 400 */
-export function parseArchiveQuery(parameters: ApiRequest["query"] = {}): ArchiveQuery {
+export function parseArchiveQuery(parameters: ApiRequest["query"] = {}): ListQuery {
   const { limit = "0", fieldSelector = "", labelSelector, continue: token } = parameters;
   if (!/^\d+$/.test(limit)) throw badRequest(`limit must be a whole number, not "${limit}"`);
   const query = {

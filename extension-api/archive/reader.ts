@@ -1,20 +1,17 @@
+import type { Installation } from "#agent-link/port.ts";
 import { archivedResource, archiveGroup } from "#api/archive-api.ts";
+import { type ArchiveIdentity, archiveLease, identityRecordOf } from "#api/archive-identity.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
-import {
-  type Archive,
-  type ArchiveQuery,
-  type ArchiveRecord,
-  InvalidQueryError,
-  type MemberRef,
-} from "#archive/port.ts";
+import { type Archive, type ArchiveRecord, InvalidQueryError, type MemberRef } from "#archive/port.ts";
 import type { GetArchived } from "#kube/archive-client.ts";
-import { namespaces } from "#kube/builtin.ts";
+import { leases, namespaces } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { KubeDeps, ObjectRef, ResourceType } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { badRequest } from "../logs/errors.ts";
+import type { ListQuery } from "./query.ts";
 
 export interface DeleteOptions {
   readonly dryRun: boolean;
@@ -28,6 +25,9 @@ const isUid = (text: string): boolean => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]
 
 const conflict = (message: string) => new StatusError(failure(409, "Conflict", message));
 
+const unavailable = (details: string) =>
+  new StatusError(failure(503, "ServiceUnavailable", `the archive is unavailable${details}`));
+
 function memberOf(record: ArchiveRecord, kind: string, name: string): KubeObject | undefined {
   const { workflowRun, calledRuns, runs, batches } = record;
   const members: readonly KubeObject[] =
@@ -39,9 +39,11 @@ function memberOf(record: ArchiveRecord, kind: string, name: string): KubeObject
 export class ArchiveReader {
   readonly #archive: Archive;
   readonly #deps: KubeDeps;
+  readonly #lease: ObjectRef;
   #recent: { readonly scope: string; readonly record: ArchiveRecord; readonly until: number } | undefined;
 
-  constructor(archive: Archive, deps: KubeDeps) {
+  constructor(archive: Archive, deps: KubeDeps, installation?: Installation) {
+    this.#lease = archiveLease(installation);
     this.#archive = archive;
     this.#deps = deps;
   }
@@ -64,11 +66,13 @@ export class ArchiveReader {
 
   /** Returns a page of runs. A page of all namespaces can be short, because it omits the runs of deleted namespaces. */
   async list(
-    namespace: string | undefined,
-    query: ArchiveQuery,
+    inPath: string | undefined,
+    { namespace = inPath, ...query }: ListQuery,
   ): Promise<{ readonly items: WorkflowRun[]; readonly continue?: string }> {
+    if ((inPath ?? namespace) !== namespace || /[^a-z0-9-]/.test(namespace ?? "")) return { items: [] };
     const scope = namespace && (await this.#scopeOf(namespace));
     if (namespace !== undefined && !scope) return { items: [] };
+    await this.#identity();
     const page = await this.#checked(this.#archive.list({ ...query, ...(scope && { namespaceUid: scope }) }));
     const names = new Set(page.items.map(({ workflowRun }) => workflowRun.metadata.namespace ?? ""));
     const scopes = scope ? [scope] : await Promise.all([...names].map((name) => this.#scopeOf(name)));
@@ -106,8 +110,17 @@ export class ArchiveReader {
     return uid;
   }
 
-  referencedEntries(namespace: string, entries: readonly string[]): Promise<string[]> {
-    return this.#checked(this.#archive.referencedEntries(namespace, entries));
+  async referencedEntries(namespace: string, entries: readonly string[]): Promise<string[]> {
+    const expected = await this.#identity();
+    if (expected.uid === undefined) throw unavailable(": the controller has not adopted the database yet");
+    return this.#checked(this.#archive.referencedEntries(namespace, entries, expected));
+  }
+
+  /** Returns the archive that the cluster has recorded. Fails if the controller has found another database. */
+  async #identity(): Promise<ArchiveIdentity> {
+    const record = identityRecordOf(await this.#checked(orNothing(this.#deps.client.of(leases).get(this.#lease))));
+    if (record.mismatch !== undefined) throw unavailable(`: ${record.mismatch}`);
+    return record;
   }
 
   async #load(scope: string, kind: MemberRef["kind"], name: string): Promise<ArchiveRecord | undefined> {
@@ -115,6 +128,7 @@ export class ArchiveReader {
     const recent = this.#recent;
     const isReusable = kind !== "WorkflowRun" && recent?.scope === scope && clock.monotonic() < recent.until;
     if (isReusable && memberOf(recent.record, kind, name)) return recent.record;
+    await this.#identity();
     const find = (member: MemberRef) => this.#checked(this.#archive.find(scope, member));
     const record = (isUid(name) && (await find({ kind, uid: name }))) || (await find({ kind, name }));
     if (record !== undefined) this.#recent = { scope, record, until: clock.monotonic() + reuseMs };
@@ -137,9 +151,7 @@ export class ArchiveReader {
     } catch (error) {
       if (error instanceof InvalidQueryError) throw badRequest(error.message);
       this.#deps.logger.warn("could not read the archive", { error });
-      throw new StatusError(
-        failure(503, "ServiceUnavailable", "the archive is unavailable; try again later, or run krt doctor"),
-      );
+      throw unavailable("; try again later, or run krt doctor");
     }
   }
 }

@@ -5,7 +5,7 @@ import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import { groups } from "../groups.ts";
 import type { Api } from "../server/https-server.ts";
 import { single } from "../server/log-routes.ts";
-import { handleArchiveRequest } from "./handler.ts";
+import { handleArchiveRequest, incompleteListWarning } from "./handler.ts";
 import type { ArchiveReader } from "./reader.ts";
 
 /** Each request holds a record or a page in memory. */
@@ -23,10 +23,13 @@ export function addArchiveRoutes(api: Api, reader: ArchiveReader | undefined, cl
     scope.all<{ Querystring: Record<string, string | string[]> }>(
       `${archiveRoot}/*`,
       { onRequest: async ({ caller }, reply) => void reply.raw.once("close", slots.take(caller.user)) },
-      ({ method, url, query, body, headers: { accept = "*/*" } }) => {
+      async ({ method, url, query, body, headers: { accept = "*/*" } }, reply) => {
         const path = url.split("?")[0] ?? "";
         const request = { method: method as ApiRequest["method"], path, query: single(query), body, accept };
-        return handleArchiveRequest(reader, request, clock);
+        const response = await handleArchiveRequest(reader, request, clock);
+        const warning = incompleteListWarning(request, response);
+        if (warning !== undefined) reply.header("warning", `299 - "${warning}"`);
+        return response;
       },
     );
   });

@@ -9,7 +9,7 @@ import { logRequest } from "../logs/route.ts";
 import type { LogService } from "../logs/service.ts";
 import { aggregatedDiscovery, aggregatedForm, aggregatedType, groupList } from "./discovery.ts";
 import type { Api } from "./https-server.ts";
-import { openApiV2, openApiV3, openApiV3Index, openApiV3Path } from "./openapi.ts";
+import { openApiV2, openApiV3Documents, openApiV3Index } from "./openapi.ts";
 import { sendStream } from "./send-stream.ts";
 
 export interface LogRoutesDeps {
@@ -33,9 +33,9 @@ export function addLogRoutes(api: Api, deps: LogRoutesDeps): void {
   });
   for (const [path, document] of Object.entries(groups.logs.discovery)) api.get(path, () => document);
   api.get("/openapi/v2", () => openApiV2);
-  const hash = createHash("sha256").update(JSON.stringify(openApiV3)).digest("hex").slice(0, 32);
+  const hash = createHash("sha256").update(JSON.stringify(openApiV3Documents)).digest("hex").slice(0, 32);
   api.get("/openapi/v3", () => openApiV3Index(hash));
-  api.get(openApiV3Path, () => openApiV3);
+  for (const [key, document] of Object.entries(openApiV3Documents)) api.get(`/openapi/v3/${key}`, () => document);
   api.route({
     method: [...methods],
     url: `${logsRoot}/${logsVersion}/namespaces/:namespace/runs/:name/log`,

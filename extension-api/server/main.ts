@@ -52,7 +52,7 @@ export async function main(args: readonly string[]): Promise<void> {
   const router = new FunctionRouter({ ...ports, client, link, installation, replica: pod });
   const kept = installation && keptLogs({ client, clock, link });
   const archive = await archiveFromEnv(process.env);
-  const reader = archive && new ArchiveReader(archive, { client, ...ports });
+  const reader = archive && new ArchiveReader(archive, { client, ...ports }, installation);
   const clientWithArchive = reader === undefined ? client : withArchive(client, reader.get);
   const runs = clusterRuns({ client: clientWithArchive, ...ports });
   const service = createLogService({ clock, runs, logs, ...(kept && { kept }) });

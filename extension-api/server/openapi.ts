@@ -1,5 +1,6 @@
 import { LogItem, LogSnapshot } from "#api/gateway/logs.ts";
 import { logsGroup, logsRoot, logsVersion, streamType } from "#api/log-api.ts";
+import { archiveOpenApi, archiveOpenApiKey } from "../archive/openapi.ts";
 import { defaultTailLines, maxTailLines } from "../logs/query.ts";
 
 const path = `${logsRoot}/${logsVersion}/namespaces/{namespace}/runs/{name}/log`;
@@ -103,9 +104,6 @@ export const openApiV2 = {
   definitions: schemas("#/definitions/"),
 };
 
-/** Path of the only document of {@link openApiV3Index}. */
-export const openApiV3Path = `/openapi/v3${logsRoot}/${logsVersion}`;
-
 export const openApiV3 = {
   openapi: "3.0.0",
   info,
@@ -141,7 +139,15 @@ export const openApiV3 = {
   components: { schemas: schemas("#/components/schemas/") },
 };
 
-/** `GET /openapi/v3` @param hash changes with the document */
+/** The documents below `/openapi/v3/`. */
+export const openApiV3Documents = {
+  [`${logsRoot}/${logsVersion}`.slice(1)]: openApiV3,
+  [archiveOpenApiKey]: archiveOpenApi(),
+};
+
+/** `GET /openapi/v3` @param hash changes with the documents */
 export const openApiV3Index = (hash: string) => ({
-  paths: { [`${logsRoot}/${logsVersion}`.slice(1)]: { serverRelativeURL: `${openApiV3Path}?hash=${hash}` } },
+  paths: Object.fromEntries(
+    Object.keys(openApiV3Documents).map((key) => [key, { serverRelativeURL: `/openapi/v3/${key}?hash=${hash}` }]),
+  ),
 });

@@ -1,4 +1,5 @@
 /** The archive of finished WorkflowRuns. This file imports no database driver. */
+import type { ArchiveIdentity } from "#api/archive-identity.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
@@ -35,6 +36,8 @@ export interface ArchiveQuery {
   readonly workflow?: string | undefined;
   readonly phase?: string | undefined;
   readonly reason?: string | undefined;
+  /** The UID of the archived run that a Retry has continued. */
+  readonly restoredFrom?: string | undefined;
   /** The earliest creation time (inclusive), in milliseconds since the epoch. */
   readonly since?: number | undefined;
   /** The latest creation time (exclusive), in milliseconds since the epoch. */
@@ -58,10 +61,25 @@ export class InvalidQueryError extends Error {
   override readonly name = "InvalidQueryError";
 }
 
-/** Records belong to the UID of a namespace, so a namespace that is recreated with the same name starts empty. */
+export interface DatabaseIdentity extends Required<ArchiveIdentity> {
+  /** The UID of the cluster that uses the database. Empty until a cluster has claimed it. */
+  readonly owner: string;
+}
+
+/**
+ * Records belong to the UID of a namespace, so a namespace that is recreated with the same name starts empty.
+ *
+ * A method with the parameter `expected` fails if the database is not that archive, or is an older copy of it. The default is the
+ * first database that such a method has used.
+ */
 export interface Archive {
+  identity(): Promise<DatabaseIdentity>;
+  /** Sets the owner and the revision of the archive with this UID. */
+  claim(identity: DatabaseIdentity): Promise<void>;
   /** Stores a record, or updates the record of the same run. An earlier attempt never replaces a later attempt. */
-  put(namespaceUid: string, record: ArchiveRecord): Promise<void>;
+  put(namespaceUid: string, record: ArchiveRecord, expected?: ArchiveIdentity): Promise<void>;
+  /** Replaces the labels and annotations of a top-level run, unless it has been deleted from the archive. */
+  relabel(run: WorkflowRun, expected?: ArchiveIdentity): Promise<void>;
   /** Returns the newest record that contains the object. */
   find(namespaceUid: string, member: MemberRef): Promise<ArchiveRecord | undefined>;
   list(query: ArchiveQuery): Promise<ArchivePage>;
@@ -71,9 +89,14 @@ export interface Archive {
    * Returns the given store entries that a record refers to. This takes the namespace's name, so that the artifacts of a deleted
    * namespace's runs are kept until the runs expire.
    */
-  referencedEntries(namespace: string, entries: readonly string[]): Promise<string[]>;
+  referencedEntries(namespace: string, entries: readonly string[], expected?: ArchiveIdentity): Promise<string[]>;
   /** Deletes up to `limit` records of runs that finished before a time, except for `keptUids`, and returns their number. */
-  expire(finishedBefore: number, limit: number, keptUids: readonly string[]): Promise<number>;
+  expire(
+    finishedBefore: number,
+    limit: number,
+    keptUids: readonly string[],
+    expected?: ArchiveIdentity,
+  ): Promise<number>;
   /** Lists the UIDs of the namespaces that have had this name and have records. */
   namespaceUids(namespace: string): Promise<{ uid: string; runs: number; lastFinished: number }[]>;
   /** Moves all records of one namespace UID to another. */

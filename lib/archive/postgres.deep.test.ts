@@ -1,6 +1,7 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
+import pg from "pg";
 import { beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
-import { type Postgres, startPostgres } from "#test/support/postgres.ts";
+import { type Postgres, startPgBouncer, startPostgres } from "#test/support/postgres.ts";
 import type { Archive } from "./port.ts";
 import { postgresArchive } from "./postgres.ts";
 import { testArchiveContract } from "./testing/contract.ts";
@@ -36,6 +37,7 @@ test("replicas that start together migrate once, and accept the schema of a late
 test("verify-full checks the server's certificate", async () => {
   const url = `${postgres.url}?sslmode=verify-full`;
   await expect(connect(url)).rejects.toThrow(/self-signed/);
+  await expect(connect(`${postgres.url}?sslrootcert=system`)).rejects.toThrow(/self-signed/);
   expect(await connect(`${url}&sslrootcert=${postgres.caFile}`)).toBe(0);
 });
 
@@ -59,6 +61,54 @@ test("a connection string for an empty database takes effect without a restart",
   await postgres.query("create database replacement");
   writeFileSync(file, postgres.url.replace(/postgres$/, "replacement"));
   expect(await count(moved)).toBe(0);
+  await expect(moved.referencedEntries("default", ["x"])).rejects.toThrow("but this cluster uses archive");
+});
+
+const urlOf = (user: string) => `postgresql://${user}:p@${new URL(postgres.url).host}/postgres`;
+
+test("a user who can only read the tables opens an up-to-date archive", async () => {
+  await archive.put("ns", archiveRecord("a"));
+  await postgres.query(`create user reader password 'p' in role pg_read_all_data;
+    alter user reader set default_transaction_read_only = on`);
+  expect(await connect(urlOf("reader"))).toBe(1);
+});
+
+test("an archive without an identity gets one in its schema, and counts as used", async () => {
+  await archive.put("ns", archiveRecord("a"));
+  await postgres.query(`drop table kruntimes_uid; delete from kruntimes_migrations where version > 1;
+    create user second superuser password 'p'; create schema second`);
+  expect(await connect(urlOf("second"))).toBe(1);
+  expect(await open().identity()).toMatchObject({ revision: 1, owner: "" });
+});
+
+test("a database that does not use UTF-8 is rejected", async () => {
+  await postgres.query("create database latin encoding 'LATIN1' template template0");
+  await expect(connect(`${postgres.url}?dbname=latin`)).rejects.toThrow("requires UTF-8, but its database uses LATIN1");
+});
+
+test("channel_binding=require connects only to a server that proves its identity", async () => {
+  expect(await connect(`${postgres.url}?channel_binding=require`)).toBe(0);
+  const methods = ["password", "md5", "trust"];
+  const [{ hba_file: file } = {}] = await postgres.query("show hba_file");
+  writeFileSync(
+    `${file}`,
+    methods.map((one) => `hostssl all by_${one} all ${one}\n`).join("") + readFileSync(`${file}`),
+  );
+  await postgres.query("select pg_reload_conf()");
+  for (const method of methods) {
+    await postgres.query(`set password_encryption = md5; create user by_${method} superuser password 'p'`);
+    await expect.poll(() => connect(urlOf(`by_${method}`)), { timeout: 30_000 }).toBe(0);
+    await expect(connect(`${urlOf(`by_${method}`)}?channel_binding=require`)).rejects.toThrow("SCRAM-SHA-256-PLUS");
+  }
+});
+
+test("the timeouts do not reach the other clients of PgBouncer", { timeout: 300_000 }, async () => {
+  using pooler = await startPgBouncer(postgres);
+  await expect.poll(() => connect(pooler.url), { timeout: 60_000 }).toBe(0);
+  const other = new pg.Client(pooler.url);
+  await other.connect();
+  const changed = other.query("select name from pg_settings where name like '%timeout' and source = 'session'");
+  expect((await changed.finally(() => other.end())).rows).toEqual([]);
 });
 
 test("a crash of the database fails requests until it is back, and loses no record", async () => {

@@ -1,7 +1,10 @@
+import { readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { Socket } from "node:net";
-import { CompiledQuery, PostgresDialect } from "kysely";
+import { PostgresDialect } from "kysely";
 import pg from "pg";
+import { tryOrUndefined } from "#api/fallback.ts";
+import { parseConnectionString } from "./connection-string.ts";
 import type { Archive } from "./port.ts";
 import { sqlArchive } from "./sql-archive.ts";
 
@@ -21,38 +24,50 @@ export function postgresArchive(urlFile: string, timeoutMs = defaultTimeoutMs): 
     }
     return current.pool.connect();
   }
-  // These are not startup parameters, because PgBouncer rejects them there.
-  const limits = `set statement_timeout = ${timeoutMs}; set idle_in_transaction_session_timeout = ${2 * timeoutMs}`;
-  const dialect = new PostgresDialect({
-    pool: { connect, end: async () => current?.pool.end(), options: {} },
-    onCreateConnection: async (connection) => void (await connection.executeQuery(CompiledQuery.raw(limits))),
-  });
-  return sqlArchive(dialect, "postgres", readUrl);
+  // Behind PgBouncer, session settings would reach other clients, and startup parameters are rejected.
+  const preamble = `set local statement_timeout = ${timeoutMs}; set local idle_in_transaction_session_timeout = ${2 * timeoutMs}`;
+  const dialect = new PostgresDialect({ pool: { connect, end: async () => current?.pool.end(), options: {} } });
+  return sqlArchive(dialect, "postgres", { locate: readUrl, preamble });
 }
 
-const sslModes = ["disable", "require", "verify-ca", "verify-full"];
-
-function createPool(text: string, timeoutMs: number): pg.Pool {
-  const url = URL.parse(text);
-  // The message must not contain the string, which has a password.
-  if (url === null || !/^postgres(ql)?:$/.test(url.protocol)) {
-    throw new Error(
-      "the archive's connection string is not a URL; use postgresql://USER:PASSWORD@HOST/DATABASE, and percent-encode the password",
-    );
+/** node-postgres uses channel binding if the server offers it, but would otherwise send the password without it. */
+function requireChannelBinding({ connection }: pg.Client): void {
+  let hasServerProof = false;
+  function reject(): void {
+    // The driver's listener runs next, and must find the socket closed.
+    connection.stream.destroy();
+    connection.removeAllListeners("readyForQuery");
+    const message = "channel_binding=require is set, but the database did not authenticate with SCRAM-SHA-256-PLUS";
+    connection.emit("error", new Error(message));
   }
-  // Without sslmode, node-postgres would not use TLS at all.
-  const sslMode = url.searchParams.get("sslmode") ?? "require";
-  if (!sslModes.includes(sslMode))
-    throw new Error(`the archive does not support sslmode=${sslMode}; use one of ${sslModes.join(", ")}`);
-  url.searchParams.set("sslmode", sslMode);
-  url.searchParams.set("uselibpqcompat", "true");
+  connection.on("authenticationCleartextPassword", reject).on("authenticationMD5Password", reject);
+  connection.on("authenticationSASL", ({ mechanisms }: { mechanisms: string[] }) => {
+    if (!mechanisms.includes("SCRAM-SHA-256-PLUS")) reject();
+  });
+  // The driver verifies the proof.
+  connection.on("authenticationSASLFinal", () => {
+    hasServerProof = true;
+  });
+  for (const event of ["authenticationOk", "readyForQuery"]) connection.once(event, () => hasServerProof || reject());
+}
+
+function createPool(url: string, timeoutMs: number): pg.Pool {
+  const readSettings = () => parseConnectionString(url, (path) => readFileSync(path, "utf8"));
+  let settings = readSettings();
+  class Client extends pg.Client {
+    constructor(defaults?: pg.ClientConfig) {
+      // Certificates can be renewed while the string stays the same. The pool does not expect a constructor to throw.
+      settings = tryOrUndefined(readSettings) ?? settings;
+      super({ ...defaults, ...settings });
+      if (settings.requiresChannelBinding) requireChannelBinding(this);
+    }
+  }
   const types = new pg.TypeOverrides();
   types.setTypeParser(pg.types.builtins.INT8, Number);
   const pool = new pg.Pool({
-    connectionString: url.href,
-    fallback_application_name: "kruntimes",
+    Client,
     max: 8,
-    connectionTimeoutMillis: timeoutMs / 2,
+    connectionTimeoutMillis: settings.connectionTimeoutMillis ?? timeoutMs / 2,
     idleTimeoutMillis: timeoutMs,
     types,
     // The option query_timeout would return the unresponsive connection to the pool.

@@ -37,6 +37,9 @@ const union = <T extends KubeObject>(earlier: readonly T[], later: readonly T[])
   ...new Map([...earlier, ...later].map((object) => [object.metadata.uid, object])).values(),
 ];
 
+/** Returns the metadata that users can still change after a run has been archived. */
+export const descriptionOf = ({ metadata: { labels = {}, annotations = {} } }: KubeObject) => ({ labels, annotations });
+
 export function summaryOf(run: WorkflowRun): WorkflowRun {
   const { jobs: _jobs, caller: _caller, github: _github, ...spec } = run.spec;
   const { jobs: _results, jobDetails: _details, history: _history, ...status } = run.status ?? { phase: "Pending" };

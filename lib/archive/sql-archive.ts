@@ -1,40 +1,83 @@
 /** Implements the archive for both PostgreSQL and SQLite. */
+
 import { gunzipSync, gzipSync } from "node:zlib";
 import { type Dialect, Kysely, sql } from "kysely";
+import { type ArchiveIdentity, identityMismatch } from "#api/archive-identity.ts";
+import { jsonEqual } from "#api/json.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
 import { listRuns, withTerm } from "./list.ts";
-import type { Archive, ArchiveRecord } from "./port.ts";
-import { membersOf, mergeRecords, summaryOf } from "./record.ts";
+import type { Archive, ArchiveRecord, DatabaseIdentity } from "./port.ts";
+import { descriptionOf, membersOf, mergeRecords, summaryOf } from "./record.ts";
 import { type Engine, migrate, type Tables } from "./schema.ts";
 import { entryTerm, memberTerm, termsOf } from "./terms.ts";
 
 type Database = Kysely<Tables>;
 
-/**
- * Connects and migrates on first use, so that a component starts while the database is down.
- *
- * @param locate returns the address of the database. A new address can lead to a database that has no tables yet.
- */
-export function sqlArchive(dialect: Dialect, engine: Engine, locate?: () => Promise<string>): Archive {
+export interface SqlOptions {
+  /** Returns the address of the database. A new address can lead to a database that has no tables yet. */
+  readonly locate?: () => Promise<string>;
+  /** The statements that begin each transaction. */
+  readonly preamble?: string;
+}
+
+type Work<T> = (db: Database) => Promise<T>;
+
+/** Connects and migrates on first use, so that a component starts while the database is down. */
+export function sqlArchive(dialect: Dialect, engine: Engine, { locate, preamble }: SqlOptions = {}): Archive {
   const database: Database = new Kysely({ dialect });
   let migration: { readonly address: string | undefined; readonly done: Promise<void> } | undefined;
   /** A client that reads the logs of a run requests the same record once for each step. */
   let lastRead: { readonly bytes: Uint8Array; readonly record: ArchiveRecord } | undefined;
+  let firstUsed: ArchiveIdentity | undefined;
 
-  async function use<T>(work: (db: Database) => Promise<T>): Promise<T> {
+  const transaction = <T>(work: Work<T>) =>
+    database.transaction().execute(async (db) => {
+      if (preamble !== undefined) await sql.raw(preamble).execute(db);
+      return work(db);
+    });
+
+  async function use<T>(work: Work<T>): Promise<T> {
     const address = await locate?.();
     if (migration === undefined || migration.address !== address)
-      migration = { address, done: migrate(database, engine) };
-    await migration.done.catch((error: unknown) => {
+      migration = { address, done: transaction((db) => migrate(db, engine)) };
+    try {
+      await migration.done;
+      return await transaction(work);
+    } catch (error) {
+      // The database may have been replaced at the same address.
       migration = undefined;
       throw error;
-    });
-    return work(database);
+    }
   }
-  const atomically = <T>(work: (db: Database) => Promise<T>) => use((db) => db.transaction().execute(work));
+
+  /** The check is in the same transaction as the work, because the next connection can lead to another database. */
+  const useExpected = <T>(expected: ArchiveIdentity | undefined, work: Work<T>) =>
+    use(async (db) => {
+      const found = await identityOf(db);
+      firstUsed ??= found;
+      const mismatch = identityMismatch(expected ?? firstUsed, found);
+      if (mismatch !== undefined) throw new Error(mismatch);
+      return work(db);
+    });
 
   const archive: Archive = {
-    put: (namespaceUid, record) => atomically((db) => put(db, namespaceUid, record)),
+    identity: () => use(identityOf),
+
+    claim: ({ uid, ...claimed }) =>
+      useExpected(
+        { uid, revision: 0 },
+        async (db) => void (await db.updateTable("kruntimes_uid").set(claimed).execute()),
+      ),
+
+    put: (namespaceUid, record, expected) =>
+      useExpected(expected, async (db) => {
+        await put(db, namespaceUid, record);
+        // This comes last, because all writers wait for the same row.
+        await db.updateTable("kruntimes_uid").set({ revision: sql`revision + 1` }).execute();
+      }),
+
+    relabel: (run, expected) => useExpected(expected, (db) => relabel(db, run)),
 
     list: (query) => use((db) => listRuns(db, query)),
 
@@ -59,13 +102,13 @@ export function sqlArchive(dialect: Dialect, engine: Engine, locate?: () => Prom
     },
 
     delete: (namespaceUid, uid) =>
-      atomically(async (db) => {
+      use(async (db) => {
         const run = db.deleteFrom("kruntimes_runs").where("uid", "=", uid).where("namespace_uid", "=", namespaceUid);
         return (await deleteTerms(db, await run.returning("id").execute())) > 0;
       }),
 
-    expire: (finishedBefore, limit, keptUids) =>
-      atomically(async (db) => {
+    expire: (finishedBefore, limit, keptUids, expected) =>
+      useExpected(expected, async (db) => {
         const oldest = db
           .selectFrom("kruntimes_runs")
           .select("id")
@@ -81,10 +124,10 @@ export function sqlArchive(dialect: Dialect, engine: Engine, locate?: () => Prom
         return deleteTerms(db, await expired.returning("id").execute());
       }),
 
-    async referencedEntries(namespace, entries) {
+    async referencedEntries(namespace, entries, expected) {
       const found = new Set<string>();
       for (const terms of chunks(entries.map((entry) => entryTerm(namespace, entry)))) {
-        const rows = await use((db) =>
+        const rows = await useExpected(expected, (db) =>
           db.selectFrom("kruntimes_terms").select("term").distinct().where("term", "in", terms).execute(),
         );
         for (const { term } of rows) found.add(term.join());
@@ -108,7 +151,7 @@ export function sqlArchive(dialect: Dialect, engine: Engine, locate?: () => Prom
       do {
         const page = await archive.list({ namespaceUid: fromUid, limit: 100, continue: token });
         for (const { workflowRun } of page.items) {
-          await atomically((db) => update(db, toUid, workflowRun.metadata.uid, (stored) => stored));
+          await use((db) => update(db, toUid, workflowRun.metadata.uid, (stored) => stored));
         }
         token = page.continue;
       } while (token !== undefined);
@@ -118,6 +161,12 @@ export function sqlArchive(dialect: Dialect, engine: Engine, locate?: () => Prom
   };
   return archive;
 }
+
+const identityOf = (db: Database): Promise<DatabaseIdentity> =>
+  db
+    .selectFrom("kruntimes_uid")
+    .select(["uid", "revision", "owner"])
+    .executeTakeFirstOrThrow(() => new Error("the table kruntimes_uid is empty; restore the whole database"));
 
 const decode = (bytes: Uint8Array): ArchiveRecord => JSON.parse(gunzipSync(bytes).toString());
 
@@ -146,6 +195,20 @@ async function put(db: Database, namespaceUid: string, record: ArchiveRecord): P
   return update(db, namespaceUid, record.workflowRun.metadata.uid, (stored) =>
     attemptOf(stored) > attemptOf(record) ? stored : mergeRecords(stored, record),
   );
+}
+
+async function relabel(db: Database, run: WorkflowRun): Promise<void> {
+  const { uid } = run.metadata;
+  const row = await db
+    .selectFrom("kruntimes_runs")
+    .select(["namespace_uid", "summary"])
+    .where("uid", "=", uid)
+    .executeTakeFirst();
+  if (row === undefined || jsonEqual(descriptionOf(JSON.parse(row.summary)), descriptionOf(run))) return;
+  await update(db, row.namespace_uid, uid, ({ workflowRun, ...members }) => ({
+    ...members,
+    workflowRun: { ...workflowRun, metadata: { ...workflowRun.metadata, ...descriptionOf(run) } },
+  }));
 }
 
 async function update(

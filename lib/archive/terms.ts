@@ -23,7 +23,7 @@ export const memberTerm = (namespaceUid: string, { kind, name = "", uid }: Membe
 
 type Filters = Omit<ArchiveQuery, "limit">;
 
-function factsOf({ name, uid, workflow, phase, reason, inputs = {} }: Filters): string[][] {
+function factsOf({ name, uid, workflow, phase, reason, restoredFrom, inputs = {} }: Filters): string[][] {
   return [
     ["name", name],
     ["uid", uid],
@@ -32,6 +32,7 @@ function factsOf({ name, uid, workflow, phase, reason, inputs = {} }: Filters): 
     ["workflow", workflow],
     ["phase", phase],
     ["reason", reason],
+    ["restoredFrom", restoredFrom],
     ...Object.entries(inputs).map((input) => ["input", ...input]),
   ].filter((fact): fact is string[] => !fact.includes(undefined));
 }
@@ -59,6 +60,7 @@ export function* termsOf(namespaceUid: string, record: ArchiveRecord): Generator
       workflow: spec.workflowRef?.name,
       phase: status?.phase,
       reason: status?.reason,
+      restoredFrom: status?.restoredFrom?.uid,
       inputs: inputsOf(record),
     }),
     ...Object.entries(labels).flatMap(([key, value]) => [

@@ -4,6 +4,10 @@ import type { ApiRequest } from "#kube/transport.ts";
 export interface Extension extends ApiHandler {
   /** Streams single-line JSON documents over HTTP, in batches. */
   lines(request: ApiRequest): Promise<AsyncIterable<readonly string[]>>;
+  /** Builds the extension's OpenAPI v3 documents, by their keys in `/openapi/v3`. */
+  readonly openApi?: Readonly<Record<string, () => object>>;
+  /** Returns the text of the `Warning` header for a response. */
+  warningFor?(request: ApiRequest, response: unknown): string | undefined;
 }
 
 /** APIs that are served alongside the API server, keyed by path prefix. They correspond to APIServices in a cluster. */

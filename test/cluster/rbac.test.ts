@@ -102,7 +102,11 @@ const table: Record<string, Permissions> = {
       "namespaces [kube-system] [get]",
       "events.events.k8s.io [create patch]",
     ],
-    atHome: [...lease("controller"), `configmaps [${release}-function-demand] ${follow}`],
+    atHome: [
+      ...lease("controller"),
+      "leases.coordination.k8s.io [kruntimes-archive] [get update]",
+      `configmaps [${release}-function-demand] ${follow}`,
+    ],
   },
   webhook: {
     everywhere: [

@@ -39,5 +39,7 @@ test("runs that have left the cluster keep their links, and appear in searches a
   await visit("workflowruns/nightly/deploy/push?attempt=1");
   await page.getByRole("link", { name: "the archived run" }).click();
   await page.getByRole("log").getByText("pushing to production").waitFor();
+  await page.getByRole("link", { name: "its Retry" }).click();
+  await page.getByText("attempt 3").first().waitFor();
   expect(world.complaints).toEqual([]);
 });

@@ -34,11 +34,12 @@ test("the Archive API honors DeleteOptions, and shows a terminating namespace as
     new Agent({ connect: { ca: pair.cert, cert: frontProxy.cert, key: frontProxy.key } }),
     (agent) => agent.close(),
   );
-  const ask = async (method: "GET" | "DELETE", path: string, body = "") => {
+  const send = (method: "GET" | "DELETE", path: string, body = "") => {
     const url = `https://localhost:${server.port}/apis/archive.kruntimes.io/v1alpha1${path}`;
     const headers = { "x-remote-user": "ada", "content-type": "application/json" };
-    return (await request(url, { method, headers, body, dispatcher })).body.json();
+    return request(url, { method, headers, body, dispatcher });
   };
+  const ask = async (...args: Parameters<typeof send>) => (await send(...args)).body.json();
   const { metadata } = await client.of(namespaces).create({ metadata: { name: "team" } });
   await archive.put(metadata.uid, archiveRecord("a"));
   const runs = "/namespaces/team/archivedworkflowruns";
@@ -50,6 +51,16 @@ test("the Archive API honors DeleteOptions, and shows a terminating namespace as
   expect(await ask("GET", `${runs}?continue=nonsense`)).toMatchObject({ code: 400 });
   expect(await ask("GET", runs)).toMatchObject({ items: [{ metadata: { name: "a" } }] });
   expect(await ask("DELETE", `${runs}/a`)).toMatchObject({ status: "Success" });
+
+  const warningOf = async (query: string) => {
+    const { headers, body } = await send("GET", runs + query);
+    await body.text();
+    return headers.warning;
+  };
+  expect(await warningOf("")).toBeUndefined();
+  for (let n = 0; n <= 500; n++) await archive.put(metadata.uid, archiveRecord(`run-${n}`));
+  expect(await warningOf("")).toMatch(/^299 - "the list is incomplete/);
+  expect(await warningOf("?limit=1")).toBeUndefined();
 
   await archive.close();
   expect(await ask("GET", runs)).toMatchObject({ code: 503 });

@@ -128,3 +128,28 @@ test.each(Object.entries(skews))(
     api.close();
   },
 );
+
+test("a restored Runtime gives the rest of the restore one interval before it sweeps", async () => {
+  const clock = new VirtualClock();
+  const random = seededRandom(5);
+  const api = createApiServer({ crds: platformCrds(), clock, random });
+  const client = createClient(memoryTransport(api, clock));
+  const files = memoryVolume({ now: () => clock.now() - 24 * hour });
+  const store = createFilesystemStore({ files, owner: { clusterUid: "c", namespace }, random, volumeClaimName: "s" });
+  await store.put({ runUid: "old", name: "a" }, bytes(), { maxBytes: 10 });
+  const { metadata: runtime } = await client.of(runtimes).create({
+    metadata: { name: "bash", namespace, labels: { "velero.io/restore-name": "nightly" } },
+    spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
+  });
+  const deps = { client, clock, random, logger: silentLogger, store, namespace, runtime };
+  void runSweeper({ ...deps, pod: "p", intervalMs: hour }, ending.signal);
+  for (const [ms, entries] of [
+    [hour / 2, 1],
+    [2 * hour, 0],
+  ] as const) {
+    await clock.elapse(ms);
+    for (let n = 0; n < 100; n++) await turn();
+    expect(await Array.fromAsync(store.list())).toHaveLength(entries);
+  }
+  api.close();
+});

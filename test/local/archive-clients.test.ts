@@ -79,6 +79,7 @@ test("krt finds and shows archived runs", async () => {
   expect(await krt("describe", step)).toContain("Succeeded");
   const file = join(cluster.directory, "krt.txt");
   const output = await krt("artifact", "download", uid, "app.txt", "--to", file);
+  expect(output).toContain("the archived run nightly");
   expect(await readFile(file, "utf8").catch(() => output)).toBe("built for a=b,c\n");
   expect(await krt("workflow", "get", "other")).toContain('WorkflowRun "other" not found');
 });
@@ -129,7 +130,9 @@ test.each(["TypeScript", "sync Python"] as const)("%s uses the archive on both r
       const log = await krt("logs", "workflowrun/nightly");
       for (const text of ["built for a=b,c", "style is fine", `krt logs workflowrun/${uid}`])
         expect(log).toContain(text);
+      expect(await krt("workflow", "get", uid)).toContain("to see the Retry (Failed), run `krt workflow get nightly ");
       await leaveCluster(cluster, "nightly");
+      expect(await krt("workflow", "get", uid)).toContain(`krt workflow get ${run?.uid} `);
       await client.deleteArchivedWorkflowRun(run?.uid ?? "");
     }
   }
@@ -140,6 +143,12 @@ test("the handle of a run that was deleted unfinished does not report an earlier
   const jobs = { wait: { "runs-on": "bash", steps: [{ name: "gate", suspend: {} }] } };
   const handle = await client.createWorkflowRun({ jobs }, { name: "nightly" });
   await client.deleteWorkflowRun("nightly");
+  await expect
+    .poll(() => krt("workflow", "wait", "nightly"), { timeout: 30_000 })
+    .toMatch(/archived run.*deleted before it finished/s);
+  const { metadata, status } = await handle.wait();
+  expect(status?.phase).toBe("Failed");
+  await client.deleteArchivedWorkflowRun(metadata.uid);
   await expect(handle.wait()).rejects.toThrow(/not found|deleted/);
 });
 

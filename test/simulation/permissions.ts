@@ -22,7 +22,7 @@ const components: Record<string, Component> = {
   },
   controller: {
     kind: "controllers",
-    files: ["rbac/controller.yaml", "function-reports.yaml"],
+    files: ["rbac/controller.yaml", "_rbac.tpl", "function-reports.yaml"],
     elsewhere: {
       ...events,
       ...Object.fromEntries(
@@ -55,6 +55,12 @@ const components: Record<string, Component> = {
       "update batches.kruntimes.io/status": "Batches, which have separate worlds (batches.test.ts)",
       "get sessionsnapshots.kruntimes.io": "to delete expired snapshots, which nobody in the simulation takes",
       "delete sessionsnapshots.kruntimes.io": "the same",
+      ...Object.fromEntries(
+        ["get", "create", "update"].map((verb) => [
+          `${verb} leases.coordination.k8s.io`,
+          "the identity of the archive",
+        ]),
+      ),
       "get namespaces": "the identity of the cluster (main.ts)",
       "update actions.kruntimes.io/status": "nobody in the simulation makes an Action",
       "update runtimes.kruntimes.io/finalizers": "admission: to be named as an owner that blocks",

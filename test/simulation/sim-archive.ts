@@ -21,11 +21,14 @@ export class SimArchive {
       life.call("archive", () => (this.isDown ? Promise.reject(new Error("connection refused")) : work()));
     return {
       ...database,
-      put: (scope, record) =>
+      put: (scope, record, expected) =>
         call(async () => {
-          await database.put(scope, record);
-          records.set(record.workflowRun.metadata.uid, record);
+          await database.put(scope, record, expected);
+          records.set(record.workflowRun.metadata.uid, JSON.parse(JSON.stringify(record)));
         }),
+      identity: () => call(() => database.identity()),
+      claim: (...args) => call(() => database.claim(...args)),
+      relabel: (...args) => call(() => database.relabel(...args)),
       find: (...args) => call(() => database.find(...args)),
       expire: (...args) => call(() => database.expire(...args)),
       referencedEntries: (...args) => call(() => database.referencedEntries(...args)),

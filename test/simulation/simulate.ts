@@ -97,7 +97,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     shutdownRules(world.report),
     counter(seen),
   ];
-  world.addRules(...(archive ? withArchiveRules(archive, world.report, rules) : rules));
+  world.addRules(...(archive ? withArchiveRules(archive, world.report, rules, () => world.clock.now()) : rules));
   const system = await world.user.of(namespaces).get({ name: "kube-system" });
   await world.user.of(namespaces).create({ metadata: { name: namespace } });
   const components = new Components(world, node, system.metadata.uid, defect);

@@ -32,6 +32,12 @@ export async function checkArchiveApi(kubectl: Kubectl, archive: Archive, namesp
   expect(await uids("twin", older)).toEqual([newer, older]);
   expect(await uids("-l", "team notin (a)")).toEqual([newer, first]);
   expect(await uids("--field-selector=since=2026-01-02,until=2026-01-04,inputs.size=2")).toEqual([older]);
+  expect(await uids("-A", `--field-selector=metadata.namespace=${namespace}`)).toEqual([newer, older, first]);
+  expect(await uids("--field-selector=metadata.namespace=kube-system")).toBeNull();
+  // The API server loads the schemas of an aggregated API in the background.
+  await expect
+    .poll(() => kubectl(["explain", "archivedworkflowruns.status.phase"]), { timeout: 120_000, interval: 1000 })
+    .toContain("Current phase of the WorkflowRun");
   await expect(run("get", "of-earlier-namespace")).rejects.toThrow("NotFound");
   await expect(run("get", "--field-selector=color=red")).rejects.toThrow('"color" is not supported');
   await expect(run("get", "--watch")).rejects.toThrow("only the verbs get, list and delete");

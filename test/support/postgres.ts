@@ -30,22 +30,44 @@ export interface Postgres extends AsyncDisposable {
   start(): Promise<void>;
 }
 
-async function programDirectory(): Promise<string> {
-  const find = () => globSync("/usr/lib/postgresql/*/bin/initdb").sort().at(-1);
+/** Neither PostgreSQL nor PgBouncer runs as root. */
+const user = process.getuid?.() === 0 ? { uid: 65534, gid: 65534 } : undefined;
+
+async function findProgram(pattern: string, debianPackage: string): Promise<string> {
+  const find = () => globSync(pattern).sort().at(-1);
   if (find() === undefined) {
-    const install =
-      "apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends postgresql";
+    const install = `apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq -o DPkg::Lock::Timeout=200 --no-install-recommends ${debianPackage}`;
     await run("flock", ["--close", join(tmpdir(), "kruntimes-postgres.lock"), "sh", "-c", install]);
   }
-  return dirname(find() ?? "");
+  return find() ?? "";
+}
+
+/** Starts a pool in transaction mode, whose clients share one connection. It accepts clients after a moment. */
+export async function startPgBouncer(postgres: Postgres): Promise<Disposable & { readonly url: string }> {
+  const program = await findProgram("/usr/sbin/pgbouncer", "pgbouncer");
+  const server = new URL(postgres.url);
+  const port = await freePort("127.0.0.1");
+  const settings = `[databases]
+postgres = host=${server.hostname} port=${server.port} user=${server.username} password=${server.password}
+[pgbouncer]
+listen_addr = 127.0.0.1
+listen_port = ${port}
+unix_socket_dir =
+auth_type = any
+server_tls_sslmode = require
+pool_mode = transaction
+default_pool_size = 1`;
+  const pooler = spawn(program, [postgres.urlFile(settings)], { ...user, stdio: "ignore" });
+  return {
+    url: `postgresql://any@127.0.0.1:${port}/postgres?sslmode=disable`,
+    [Symbol.dispose]: () => pooler.kill("SIGKILL"),
+  };
 }
 
 /** @param host an address of this machine on which the server listens */
 export async function startPostgres(host = "127.0.0.1"): Promise<Postgres> {
-  const programs = await programDirectory();
+  const programs = dirname(await findProgram("/usr/lib/postgresql/*/bin/initdb", "postgresql"));
   const directory = mkdtempSync(join(tmpdir(), "krt-postgres-"));
-  // PostgreSQL does not run as root.
-  const user = process.getuid?.() === 0 ? { uid: 65534, gid: 65534 } : undefined;
   if (user) chownSync(directory, user.uid, user.gid);
   function write(name: string, text: string): string {
     const path = join(directory, name);

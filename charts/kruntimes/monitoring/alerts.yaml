@@ -60,6 +60,12 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "Finished WorkflowRuns are not being archived, so they are not cleaned up." }
+      - alert: KruntimesArchiveMismatch
+        expr: >-
+          max(kruntimes_archive_mismatch) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "The configured database is not this cluster's archive, so cleanup is paused." }
       - alert: KruntimesRunsNotArchived
         expr: >-
           sum(increase(kruntimes_archive_lost_runs_total[1h])) > 0

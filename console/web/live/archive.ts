@@ -21,13 +21,19 @@ const typingMs = 200;
  * Follows the WorkflowRuns in the cluster, and adds the newest archived runs.
  *
  * @param selectors field selectors for the archive. Each adds up to `limit` runs.
+ * @param name selects a single run in the cluster
  */
 export function useWorkflowRuns(
   namespace: string | undefined,
   selectors: readonly string[],
   limit: number,
+  name?: string,
 ): Objects<WorkflowRun> & { readonly archive: ArchivedRuns | undefined } {
-  const live = useObjects<WorkflowRun>({ resource: "workflowruns", ...(namespace && { namespace }) });
+  const live = useObjects<WorkflowRun>({
+    resource: "workflowruns",
+    ...(namespace && { namespace }),
+    ...(name && { name }),
+  });
   const [archive, setArchive] = useState<ArchivedRuns>();
   const paths = selectors.map((fieldSelector) =>
     withQuery(pathTo("archive"), { namespace, fieldSelector, limit: String(limit) }),

@@ -23,6 +23,7 @@ import { JobGraph } from "../parts/job-graph.tsx";
 import { JobList } from "../parts/job-list.tsx";
 import { JobPane } from "../parts/job-pane.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
+import { RetryLink } from "../parts/retry-link.tsx";
 import { RunHead } from "../parts/run-head.tsx";
 import { type FinishedStep, StepReports } from "../parts/step-reports.tsx";
 import { Timeline } from "../parts/timeline.tsx";
@@ -122,6 +123,7 @@ function RunDetails({
           This page shows only a summary of the jobs, because a ControllerRevision with their details was deleted.
         </p>
       )}
+      {isFromArchive(run) && <RetryLink run={run} />}
       {restoredFrom !== undefined && job?.isEarlier && (
         <p class="notice">
           This run was retried from the archive. The logs of the attempts before that Retry are in{" "}

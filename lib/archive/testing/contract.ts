@@ -114,6 +114,27 @@ export function testArchiveContract(current: () => Archive): void {
     expect([await referenced(), await names()]).toEqual([[], ""]);
   });
 
+  test("another archive, or an older copy, neither changes nor reports what is unreferenced", async () => {
+    await put("a");
+    const { uid, revision } = await current().identity();
+    for (const [expected, message] of [
+      [{ uid: "other", revision }, "this cluster uses archive other"],
+      [{ uid, revision: revision + 1 }, "older copy"],
+    ] as const) {
+      await expect(current().referencedEntries("default", ["x"], expected)).rejects.toThrow(message);
+      await expect(current().expire(5000, 10, [], expected)).rejects.toThrow(message);
+      await expect(current().put("ns", archiveRecord("b"), expected)).rejects.toThrow(message);
+    }
+    expect(await names()).toBe("a");
+  });
+
+  test("new labels replace the old ones, and do not bring a deleted run back", async () => {
+    await put("a", { metadata: { labels: { old: "1" } } });
+    for (const name of ["a", "b"])
+      await current().relabel(archiveRecord(name, { metadata: { labels: { new: "1" } } }).workflowRun);
+    expect([await names({ labelSelector: "old" }), await names({ labelSelector: "new" })]).toEqual(["", "a"]);
+  });
+
   test("the runs of a deleted namespace can be moved to its successor", async () => {
     await put("a");
     await put("b");

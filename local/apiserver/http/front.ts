@@ -47,7 +47,11 @@ export interface FrontOptions {
  */
 export function createFront(options: FrontOptions): HttpHandler {
   const { api, clock, models, extensions = {} } = options;
-  const documents = documentRoutes(api.registry.all(), createOpenApi(api.registry.all(), models), extensions);
+  const documents = documentRoutes(
+    api.registry.all(),
+    createOpenApi(api.registry.all(), models, extensions),
+    extensions,
+  );
 
   return async (request) => {
     try {
@@ -94,7 +98,10 @@ export function createFront(options: FrontOptions): HttpHandler {
       const headers = { "content-type": "application/x-ndjson" };
       return { code: 200, headers, body: gather(lines(batches, (batch) => `${batch.join("\n")}\n`)) };
     }
-    return jsonAnswer(200, await extension.handle({ ...asked, ...(body === undefined ? {} : { body }) }));
+    const response = await extension.handle({ ...asked, ...(body === undefined ? {} : { body }) });
+    const warning = extension.warningFor?.(asked, response);
+    const plain = jsonAnswer(200, response);
+    return warning ? { ...plain, headers: { ...plain.headers, warning: [`299 - ${quoted(warning)}`] } } : plain;
   }
 
   async function resource(request: HttpRequest, kind: Kind | undefined): Promise<HttpAnswer> {

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { groupVersion } from "#apiserver/discovery/resources.ts";
+import type { Extensions } from "#apiserver/extensions.ts";
 import type { Kind } from "#apiserver/index.ts";
 import { addKind, type Components } from "./components.ts";
 import type { Models } from "./models.ts";
@@ -20,17 +21,21 @@ export interface OpenApi {
 }
 
 /** Documents for the kinds that a server has. */
-export function createOpenApi(kinds: readonly Kind[], models: Models): OpenApi {
+export function createOpenApi(kinds: readonly Kind[], models: Models, extensions: Extensions = {}): OpenApi {
   const members = Map.groupBy(
     kinds,
     ({ group, version }) => `${group === "" ? "api" : "apis"}/${groupVersion(group, version)}`,
   );
+  const builders = new Map([
+    ...[...members].map(([key, listed]) => [key, () => documentOf(listed, models)] as const),
+    ...Object.values(extensions).flatMap(({ openApi = {} }) => Object.entries(openApi)),
+  ]);
   const made = new Map<string, Document>();
   const document = (key: string): Document | undefined => {
     const found = made.get(key);
-    const listed = members.get(key);
-    if (found !== undefined || listed === undefined) return found;
-    const text = JSON.stringify(documentOf(listed, models));
+    const build = builders.get(key);
+    if (found !== undefined || build === undefined) return found;
+    const text = JSON.stringify(build());
     const fresh = { text, hash: createHash("sha256").update(text).digest("hex").slice(0, 32).toUpperCase() };
     made.set(key, fresh);
     return fresh;
@@ -39,7 +44,7 @@ export function createOpenApi(kinds: readonly Kind[], models: Models): OpenApi {
     document,
     index: () => ({
       paths: Object.fromEntries(
-        [...members.keys()].map((key) => [
+        [...builders.keys()].map((key) => [
           key,
           { serverRelativeURL: `/openapi/v3/${key}?hash=${document(key)?.hash ?? ""}` },
         ]),

@@ -1,4 +1,4 @@
-import { annotations } from "#api/labels.ts";
+import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { parseTime, timestamp } from "#api/time.ts";
@@ -77,6 +77,9 @@ async function takeTurn(deps: SweeperDeps, signal: AbortSignal): Promise<"mine" 
     deps.logger.info("not sweeping artifacts, because the Runtime that created this Pod does not exist");
     return { dueInMs: intervalMs };
   }
+  // A restore can create a Runtime before the Functions and snapshots that refer to its store.
+  const ageMs = clock.now() - (parseTime(live.metadata.creationTimestamp) ?? 0);
+  if (live.metadata.labels?.[labels.restoreName] && ageMs < intervalMs) return { dueInMs: intervalMs };
   try {
     const mine = leaseOf(deps);
     if (lease === undefined) await api.create(mine);

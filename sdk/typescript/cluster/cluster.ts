@@ -111,7 +111,7 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
       options.signal?.throwIfAborted();
       const prefix = `${spec.workflowRef?.name ?? "workflow"}-`;
       const { metadata } = await createWorkflowRun({ metadata: metadataOf(prefix, options), spec }, context);
-      // If this run is deleted before it finishes, its name would find the result of an earlier run in the archive.
+      // If this run is deleted without being archived, its name would find the result of an earlier run in the archive.
       const pinned = withArchive(client, (resource, ref, signal) =>
         client
           .of(archivedResource(resource))

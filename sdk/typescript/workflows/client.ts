@@ -5,7 +5,7 @@ import type { Gate, WorkflowRunInfo } from "#api/gateway/workflows.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { withArchive } from "#kube/archive-client.ts";
+import { waitForArchival, withArchive } from "#kube/archive-client.ts";
 import { listAll } from "#kube/client.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { sleep } from "#kube/ports.ts";
@@ -201,6 +201,9 @@ export function workflowClient({ context: live, once, route }: ClientDeps): Work
     },
     downloadWorkflowRunArtifact: async (name, artifact, path) =>
       route.download(findArtifact(artifactsOfWorkflowRun(await get(name)), artifact, `WorkflowRun ${name}`), path),
-    deleteWorkflowRun: (name) => client.of(workflowRuns).delete({ name, namespace }),
+    async deleteWorkflowRun(name) {
+      await client.of(workflowRuns).delete({ name, namespace });
+      await waitForArchival(client, { name, namespace }, clock);
+    },
   };
 }

@@ -1,8 +1,10 @@
 /** The Archive API behind a real API server, with RBAC, the namespace controller and the garbage collector. */
+
 import { expect, test } from "vitest";
 import { postgresArchive } from "#archive/postgres.ts";
 import { checkArchiveApi } from "#test/support/archive-api.ts";
 import { startPostgres } from "#test/support/postgres.ts";
+import { turnOffArchive } from "../archive.ts";
 import { installPlatform, platformNamespace } from "../platform.ts";
 import { apply, kubectl, nodeAddress, testNamespace } from "../support.ts";
 import { ownCluster } from "../volumes.ts";
@@ -17,7 +19,7 @@ test.runIf(ownCluster)(
     const labels = { "kruntimes.io/test": "true" };
     const credentials = { apiVersion: "v1", kind: "Secret", metadata: secret, stringData: { uri: postgres.url } };
     await apply([{ apiVersion: "v1", kind: "Namespace", metadata: { name: platformNamespace, labels } }, credentials]);
-    cleanup.defer(() => installPlatform());
+    cleanup.defer(turnOffArchive);
     await installPlatform({ archive: { secretName: secret.name } }, { timeout: "6m" });
     const { name } = cleanup.use(await testNamespace("archive-api"));
     const run = (verb: string, ...args: string[]) => kubectl([verb, "archivedworkflowruns", "-n", name, ...args]);

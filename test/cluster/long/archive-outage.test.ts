@@ -1,4 +1,5 @@
 /** Crashes the controller and the archive's database on Kubernetes. */
+
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import type { KubeObject } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
@@ -7,6 +8,7 @@ import { controllerRevisions, namespaces, secrets } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { type Postgres, startPostgres } from "#test/support/postgres.ts";
+import { turnOffArchive } from "../archive.ts";
 import { crash, leaderOf } from "../leader.ts";
 import { bashRuntime, installPlatform, platformNamespace, readyRuntime, release } from "../platform.ts";
 import { adminClient, apply, kubectl, nodeAddress, testNamespace, until, untilGone } from "../support.ts";
@@ -27,7 +29,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await postgres[Symbol.asyncDispose]();
-  await installPlatform();
+  await turnOffArchive();
   await client.of(secrets).delete(secret);
 });
 

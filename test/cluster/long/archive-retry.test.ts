@@ -1,4 +1,5 @@
 /** Follows docs/concepts/archive.md. The database and the bucket run on this machine, so an external cluster may not reach them. */
+
 import { readFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
@@ -8,6 +9,7 @@ import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { secrets } from "#kube/builtin.ts";
 import { startPostgres } from "#test/support/postgres.ts";
 import { bucketSecret, bucketStore, startVersitygw } from "#test/support/s3/versitygw.ts";
+import { turnOffArchive } from "../archive.ts";
 import { KrtUser } from "../krt.ts";
 import {
   bashRun,
@@ -40,7 +42,7 @@ test.runIf(ownCluster)(
     const secret = { apiVersion: "v1", kind: "Secret", metadata, stringData: { uri: postgres.url } };
     await apply([secret]);
     stack.defer(() => adminClient().of(secrets).delete(metadata));
-    stack.defer(() => installPlatform());
+    stack.defer(turnOffArchive);
     const { controller }: { controller?: object } = await platformValues();
     await installPlatform(
       {

@@ -1,9 +1,12 @@
+import { hasArchiveFinalizer } from "#api/archive-state.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
+import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Change } from "#apiserver/index.ts";
+import { deletionTimeoutMs } from "#controllers/archive/controller.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
 import type { SimArchive } from "../sim-archive.ts";
 import { resourceOf } from "../world.ts";
@@ -13,7 +16,12 @@ import type { Report, Rule } from "./rule.ts";
  * Adds the rules of the archive. The other rules see a restored run as the continuation of the run that left the cluster, so they
  * check it like any other Retry. For example, a job that is kept must not change.
  */
-export function withArchiveRules(archive: SimArchive, report: Report, rules: readonly Rule[]): Rule[] {
+export function withArchiveRules(
+  archive: SimArchive,
+  report: Report,
+  rules: readonly Rule[],
+  now: () => number,
+): Rule[] {
   /** How each attempt ended, by UID and attempt. */
   const ended = new Map<string, WorkflowRun>();
   /** The UID from which each run was restored. */
@@ -24,15 +32,31 @@ export function withArchiveRules(archive: SimArchive, report: Report, rules: rea
     const { metadata, status } = run;
     if (isPlaceholder(run)) return undefined;
     if (hasEnded(status?.phase)) ended.set(`${metadata.uid} ${status?.attempt ?? 1}`, run);
+    else if (change.type === "DELETED" && hasArchiveFinalizer(old ?? run)) checkDeleted(run);
     if (!isPlaceholder(old) || status === undefined) return change;
     const attempt = (status.attempt ?? 1) - (metadata.ownerReferences ? 0 : 1);
-    const original = ended.get(`${status.restoredFrom?.uid} ${attempt}`);
+    const original = ended.get(`${status.restoredFrom?.uid} ${attempt}`) ?? archivedAsFailed(status.restoredFrom?.uid);
     if (original?.status === undefined || !jsonEqual(original.spec.jobs, run.spec.jobs)) {
       report("a restored run continues a finished run", `WorkflowRun ${metadata.name}`, JSON.stringify(status));
       return change;
     }
     origins.set(metadata.uid, original.metadata.uid);
     return { ...change, previous: { ...old, status: renamed(original.status, status) } } as unknown as Change;
+  }
+
+  /** A run that is deleted unfinished ends only in the archive. */
+  function archivedAsFailed(uid = ""): WorkflowRun | undefined {
+    const run = archive.records.get(uid)?.workflowRun;
+    return run?.status?.phase === "Failed" ? run : undefined;
+  }
+
+  function checkDeleted({ metadata, status }: WorkflowRun): void {
+    const waitedMs = now() - (parseTime(metadata.deletionTimestamp) ?? 0);
+    const archived = archivedAsFailed(metadata.uid);
+    // A deletion does not wait for a long outage.
+    if (waitedMs >= deletionTimeoutMs) return;
+    if (archived === undefined || archived.status?.attempt !== status?.attempt)
+      report("a run that is deleted unfinished is archived as failed", `WorkflowRun ${metadata.name}`, metadata.uid);
   }
 
   function checkAction({ metadata, spec, status }: WorkflowAction, old: WorkflowAction | undefined): void {

@@ -161,10 +161,11 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
     reason: "test/console/statechart-explorer.test.ts runs the command",
   },
   { page: "docs/development/statecharts.md", contains: "--decisions", reason: "mutation testing takes too long" },
-  ...["archive.secretName", "restore-archive"].map((contains) => ({
+  ...["archive.secretName", "restore-archive", "annotate lease"].map((contains) => ({
     page: "docs/operations/archive-setup.md",
     contains,
-    reason: "it needs PostgreSQL; test/cluster/long/archive-outage.test.ts enables the archive and restores runs",
+    reason:
+      "it needs PostgreSQL; test/cluster/long/archive-outage.test.ts and archive-identity.test.ts run these commands",
   })),
   { page: "docs/operations/rollouts.md", contains: "argocd-cm", reason: "it needs Argo CD" },
   { page: "docs/operations/managed-clusters.md", contains: "oc adm policy", reason: "it needs OpenShift" },

@@ -449,11 +449,6 @@ const archive: readonly BlockTest[] = [
     script: (block) => archivedRun("to-identify") + block,
     output: "...-...-...-...-...",
   },
-  {
-    page: "docs/operations/archive-setup.md",
-    contains: "kubectl annotate",
-    script: (block) => archivedRun("to-annotate") + block,
-  },
 ];
 
 /** Returns the commands of a block that also shows their output. */

@@ -80,9 +80,17 @@
   resources: [events]
   verbs: [create, patch]
 {{- end -}}
+{{- define "kruntimes.controller.ownRules" -}}
+{{ include "kruntimes.leaseRules" . }}
+# Records which database is the archive. Without an archive, the controller checks that none was lost.
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [kruntimes-archive]
+  verbs: [get, update]
+{{- end -}}
 {{- if include "kruntimes.hasControlPlane" . }}
 {{- $controller := dict "root" . "component" "controller" }}
 {{- include "kruntimes.clusterRole" (merge (dict "rules" (include "kruntimes.controller.rules" .)) $controller) }}
 ---
-{{ include "kruntimes.role" (merge (dict "rules" (include "kruntimes.leaseRules" $controller)) $controller) }}
+{{ include "kruntimes.role" (merge (dict "rules" (include "kruntimes.controller.ownRules" $controller)) $controller) }}
 {{- end }}

@@ -27,6 +27,9 @@ from .workflows import StepLogLine, WorkflowFailedError, active_children, find_a
 CHILD_POLL_SECONDS = 0.5
 """A gate in a child run does not change the parent, so the children are read at this interval."""
 
+ARCHIVAL_SECONDS = 5
+"""How long a deletion waits for the run to leave the cluster."""
+
 
 class WorkflowMethods(Feature):
     def run_workflow(
@@ -137,7 +140,15 @@ class WorkflowMethods(Feature):
 
     def delete_workflow_run(self, name: str) -> None:
         """Deletes a WorkflowRun, with its steps and artifacts. Running steps are cancelled. An archived copy is kept."""
-        self._api.json(Request("DELETE", resource_path(self.namespace, "workflowruns", name)))
+        run = self._api.json(Request("DELETE", resource_path(self.namespace, "workflowruns", name)))
+        # The name is free again only after the run has been archived.
+        deadline = monotonic() + ARCHIVAL_SECONDS
+        while run is not None and monotonic() < deadline:
+            metadata = run.get("metadata", {})
+            if "deletionTimestamp" not in metadata or "kruntimes.io/archive" not in metadata.get("finalizers", ()):
+                return
+            sleep(0.05)
+            run = read_object(self._api, "workflowruns", name, 403, 404)
 
     def _submit_workflow(self, wanted: Mapping[str, Any], is_named: bool) -> WorkflowRunInfo:
         # A run of a Workflow that does not exist would only fail.
