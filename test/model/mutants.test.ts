@@ -15,7 +15,7 @@ function sample(mutants: readonly Mutant[], states: number): Mutant[] {
   return mutants.filter((_, index) => index % targets === Math.floor(index / targets) % targets);
 }
 
-test("a statechart that rejects an expired deadline is detected, although its controller never rests", async () => {
+test("a statechart that rejects an expired deadline is detected", async () => {
   const gate = modelled.find(({ name }) => name === "step-gate");
   const mutant = gate && deleted(gate).findLast(({ event }) => event === "DEADLINE_PASSED");
   if (gate === undefined || mutant === undefined) throw new RangeError("the gate has no deadline");
