@@ -3,7 +3,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { withKstatus } from "#api/kstatus.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { interrupt, interruptChildren } from "#archive/interrupted.ts";
+import { interruptChildren } from "#archive/interrupted.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import { withHistory } from "#machines/history.ts";
 import { step, type TakenTransition } from "#machines/lib/settle.ts";
@@ -13,6 +13,7 @@ import {
   workflowRunMachine,
   workflowRunStatus,
 } from "#machines/workflow-run.ts";
+import { interruptJobs } from "#workflows/interrupt.ts";
 
 const message = "the WorkflowRun was deleted before it finished";
 
@@ -28,9 +29,8 @@ export function withFinalStatus(record: ArchiveRecord, now: number): ArchiveReco
 
 function terminate(run: WorkflowRun, now: number): WorkflowRun {
   if (hasEnded(run.status?.phase)) return run;
-  const jobs = Object.entries(run.status?.jobs ?? {}).map(([id, job]) => [id, interrupt(job, { message, now })]);
   const events: WorkflowRunEvent[] = [
-    { type: "JOBS", jobs: Object.fromEntries(jobs) },
+    { type: "JOBS", jobs: interruptJobs(run.status?.jobs, { message, now }) },
     { type: "TERMINATE", message, now },
     { type: "JOBS_ENDED", now },
   ];

@@ -14,9 +14,11 @@ import {
   restoreWorkflowRun,
   type WorkflowRunEffect,
   type WorkflowRunEvent,
+  type WorkflowRunSnapshot,
   workflowRunMachine,
   workflowRunStatus,
 } from "#machines/workflow-run.ts";
+import { interruptJobs } from "#workflows/interrupt.ts";
 import { drain } from "./actions/drain.ts";
 import { advanceJobs, type EffectOfJob, type Pass } from "./advance-jobs.ts";
 import { Budget, shortMessage } from "./budget.ts";
@@ -24,7 +26,7 @@ import { GroupMemberships, hasTurn, whySuperseded } from "./concurrency/membersh
 import { valuesOf } from "./job-context.ts";
 import { withLatestCommit } from "./latest-commit.ts";
 import type { Ending } from "./observe-needs.ts";
-import { outputsSoFar, specObservers, workflowRunObservers } from "./observe-run.ts";
+import { outputsSoFar, specObservers, whyDefinitionIsLost, workflowRunObservers } from "./observe-run.ts";
 import type { Seen } from "./seen.ts";
 
 /** An effect to perform after the status is stored, with the job that it belongs to. */
@@ -99,7 +101,7 @@ export function* advancing(gathered: Seen, { now, hasPassed }: PassTime): Work<A
         const moved = yield* advanceMembers({ seen, plan, now, hasPassed, add }, workflowRunStatus(snapshot));
         if (moved !== undefined) return moved;
       }
-      return nextEvent(workflowRunMachine, snapshot, workflowRunObservers, runSeen);
+      return nextEvent(workflowRunMachine, snapshot, workflowRunObservers, runSeen) ?? abandonJobs(seen, snapshot, now);
     },
   });
   for (const effect of settled.effects) add(effect);
@@ -137,6 +139,12 @@ function* advanceMembers(
   return jobs === status.jobs && jsonEqual(concurrency, status.concurrency ?? [])
     ? undefined
     : { type: "JOBS", jobs, concurrency };
+}
+
+/** Without a definition, the jobs cannot stop in the usual way. The follow-ups terminate their children instead. */
+function abandonJobs(seen: Seen, { value, context }: WorkflowRunSnapshot, now: number): WorkflowRunEvent | undefined {
+  if (value !== "Stopping" || whyDefinitionIsLost(seen, context.status) === undefined) return undefined;
+  return { type: "JOBS", jobs: interruptJobs(context.status.jobs, { message: "the run lost its definition", now }) };
 }
 
 /** Whether the status at the end of the pass still needs a child that was requested during the pass. */

@@ -83,6 +83,10 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunSeen>
     const name = displayNameOf(seen);
     return name?.ok === false ? { reason: "InvalidWorkflow", message: `run-name: ${name.message}`, now } : undefined;
   },
+  TERMINATE(seen, status) {
+    const message = whyDefinitionIsLost(seen, status);
+    return message === undefined ? undefined : { message, now: seen.now };
+  },
   SUPERSEDED({ now }, { concurrency }) {
     const message = whySuperseded(concurrency?.find(({ job }) => job === undefined));
     return message === undefined ? undefined : { message, now };
@@ -90,7 +94,7 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunSeen>
   JOBS_SUCCEEDED(seen, status) {
     if (sumOf(status) !== "Succeeded") return undefined;
     const result = readOutputs(evaluateOutputs, seen, status);
-    return result?.ok === false ? undefined : { ...(result && { outputs: result.outputs }), now: seen.now };
+    return result?.ok ? { outputs: result.outputs, now: seen.now } : undefined;
   },
   OUTPUTS_FAILED(seen, status) {
     const result = sumOf(status) === "Succeeded" ? readOutputs(evaluateOutputs, seen, status) : undefined;
@@ -121,6 +125,12 @@ export function observeEnding(
 }
 
 type Graph = Pick<Seen, "run" | "source">;
+
+/** Returns why a started run can never read its definition again. An outage of the API server does not count. */
+export function whyDefinitionIsLost(seen: Graph, { snapshotRef }: WorkflowRunFields): string | undefined {
+  if (snapshotRef === undefined || planIn(seen) !== undefined || seen.source.kind === "unavailable") return undefined;
+  return `the run cannot use the saved copy of its Workflow, because ControllerRevision ${snapshotRef.name} or the calling run was deleted or changed; start a new run`;
+}
 
 /** Returns the outputs that the run reports if it ends without success. */
 export function outputsSoFar(seen: Graph, status: WorkflowRunFields): { outputs?: Record<string, string> } {

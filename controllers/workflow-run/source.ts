@@ -84,6 +84,8 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
       path: "spec",
       templates,
       languageOf: (name) => {
+        // A later change to a Runtime fails only the affected steps, when their Runs are built.
+        if (run.status?.startTime !== undefined) return undefined;
         const runtime = informers.runtimes.get(`${run.metadata.namespace}/${name}`);
         return runtime && runtimeLanguage(runtime.spec);
       },

@@ -40,10 +40,11 @@ export class ActionWorld {
   async start(
     settings: { readonly actionTtlSeconds?: number; readonly deprecatedFields?: "honour" | "ignore" } = {},
   ): Promise<this> {
-    await this.plane.create(runtimes, {
-      metadata: { name: "bash", namespace },
-      spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
-    });
+    if (!(await this.plane.find(runtimes, "bash")))
+      await this.plane.create(runtimes, {
+        metadata: { name: "bash", namespace },
+        spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
+      });
     const recorder = {
       event: ({ kind }: { kind: string }, type: string, reason: string, message: string) => {
         this.recordedEvents.push({ kind, type, reason, message });

@@ -129,7 +129,7 @@ const invalid = { type: "INVALID", reason: "InvalidWorkflow", now } as const;
  */
 function started(
   seen: Partial<RunSeen>,
-  success: WorkflowRunEvent,
+  success: WorkflowRunEvent | false,
   known: { outputs?: Record<string, string> },
   waits: Record<string, string> = {},
 ): RunSituation {
@@ -193,7 +193,7 @@ const progress = {
     },
   ),
   "the Workflow cannot be read": pending(unavailable),
-  "the snapshot cannot be read": started({ source: unavailable }, succeeded, {}),
+  "the snapshot cannot be read": started({ source: unavailable }, false, {}),
   "an output has no value": started(
     { source: graph({ outputs: { version: { value: broken } } }) },
     {

@@ -1,0 +1,49 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { runs, workflowRuns, workflows } from "#api/resources.ts";
+import { controllerRevisions } from "#kube/builtin.ts";
+import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+
+let world: ActionWorld;
+beforeEach(async () => {
+  world = await new ActionWorld().start();
+  const spec = { jobs: { a: job(["s"]) }, outputs: { version: { value: "1" } } };
+  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec });
+});
+afterEach(() => world.stop());
+
+test("a run whose snapshot was deleted ends, and stops its steps and called runs", async () => {
+  const { plane } = world;
+  await world.run("ci", { call: { uses: "inner" }, work: job(["s"]), later: job(["s"], { needs: ["work"] }) });
+  await plane.elapse(2000);
+  plane.stopControllers();
+  const name = (await world.status("ci")).snapshotRef?.name ?? "";
+  await plane.client.of(controllerRevisions).delete({ name, namespace });
+  await world.start();
+  await plane.elapse(2000);
+  const status = await world.status("ci");
+  expect(status).toMatchObject({
+    phase: "Failed",
+    reason: "Terminated",
+    message: expect.stringContaining(name),
+    jobs: { work: { phase: "Cancelled" }, later: { phase: "Skipped" } },
+  });
+  expect(await world.status(status.jobs?.call?.workflowRunName ?? "")).toMatchObject({ phase: "Failed" });
+  const { items } = await plane.client.of(runs).list({ namespace });
+  expect(items.map(({ spec }) => spec.termination?.mode)).toEqual(["Immediate", "Immediate"]);
+});
+
+test("a run whose snapshot is unreadable for a while succeeds with its outputs", async () => {
+  const { plane } = world;
+  await plane.create(workflowRuns, { metadata: { name: "ci", namespace }, spec: { workflowRef: { name: "inner" } } });
+  await plane.elapse(2000);
+  await world.ask("ci", "Suspend");
+  await world.finish("ci", "a", "s");
+  plane.stopControllers();
+  plane.api.faults.onRequest = ({ verb, resource }) =>
+    verb === "get" && resource.startsWith("controllerrevisions") ? { kind: "internal" } : undefined;
+  await world.start();
+  await world.ask("ci", "Resume");
+  plane.api.faults.onRequest = undefined;
+  await plane.elapse(60_000);
+  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", outputs: { version: "1" } });
+});
