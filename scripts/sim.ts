@@ -4,6 +4,7 @@ import { Command } from "commander";
 import { explainFailure } from "#test/simulation/failure.ts";
 import { type FaultKind, faultKinds } from "#test/simulation/faults.ts";
 import { defaultSeconds, simulate } from "#test/simulation/simulate.ts";
+import { compareFile, compareWorkflows } from "#test/workflows/compare-seeds.ts";
 import { namesOf, wholeNumber } from "./options.ts";
 import { Ledger } from "./sim/ledger.ts";
 import { outcomeOf, type SeedResult } from "./sim/outcome.ts";
@@ -23,6 +24,8 @@ interface SimOptions {
   readonly functions?: boolean;
   readonly batches?: boolean;
   readonly archive?: boolean;
+  readonly workflows?: number;
+  readonly workflowFile?: string;
   readonly trace?: boolean;
   readonly seen?: boolean;
 }
@@ -43,10 +46,21 @@ const options = new Command("npm run sim --")
   .option("--functions", "simulate users of Functions instead of tasks and workflows")
   .option("--archive", "archive finished WorkflowRuns, and retry them from the archive")
   .option("--batches", "simulate users of Batches instead of tasks and workflows")
+  .option("--workflows <n>", "compare this many generated workflows with the reference interpreter", wholeNumber(1))
+  .option("--workflow-file <file>", "compare the scenario in this file with the reference interpreter")
   .option("--trace", "print a trace of each simulation")
   .option("--seen", "count the phases and reasons that occurred")
   .parse()
   .opts<SimOptions>();
+
+if (options.workflows !== undefined || options.workflowFile !== undefined) {
+  const agrees = await (options.workflowFile === undefined
+    ? compareWorkflows(options.seed ?? options.from, options.workflows ?? 1)
+    : compareFile(options.workflowFile, options.trace));
+  // Exiting would cut off output that is still buffered for a pipe.
+  await new Promise((resolve) => process.stdout.write("", resolve));
+  process.exit(agrees ? 0 : 1);
+}
 
 const { without = new Set(), deeds = Number.POSITIVE_INFINITY, seconds, workers } = options;
 const { autoscaling = false, functions = false, batches = false, archive = false } = options;

@@ -23,6 +23,8 @@ export interface Script {
   readonly program: SimulatedProgram;
   /** The contents of the outputs file when the program ends. */
   readonly outputs: Readonly<Record<string, string>>;
+  /** The variables that it sets for the later steps of its job. */
+  readonly variables: Readonly<Record<string, string>>;
   /** Names of the artifacts that it leaves. */
   readonly artifacts: readonly string[];
   /** The contents of files in the working directory, by relative path. */
@@ -105,7 +107,7 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
     const lines = Object.entries(values).map(([key, value]) => `${key}=${value}\n`);
     if (lines.length > 0) writesFiles.push({ path, content: lines.join("") });
   }
-  return { program: { ...program, writesFiles, output }, outputs, artifacts: [...artifacts.keys()], files };
+  return { program: { ...program, writesFiles, output }, outputs, variables, artifacts: [...artifacts.keys()], files };
 }
 
 /** Splits a line into words, and expands the double-quoted variables that a workflow substitutes for expressions. */

@@ -78,9 +78,11 @@ function generateJob(
   const scope = isMatrix ? mergeScopes(outer, matrixScope) : outer;
   const generate = isCall ? generateCall : wants("batch", 0.07) ? generateBatch : generateStepsJob;
   const job = generate(context, { id, owner, needs, scope, isMatrix });
+  // The manual does not specify what a Retry of one instance does if the attempt number makes the matrix's condition false.
+  const tests = outer.tests.map((test) => (isMatrix && runScope.tests.includes(test) ? "true" : test));
   const spec: JobSpec = {
     ...(needs.length > 0 && { needs: needs.map((need) => need.id) }),
-    ...(dice.chance(needs.length > 0 ? 0.5 : 0.12) && { if: generateCondition(dice, outer) }),
+    ...(dice.chance(needs.length > 0 ? 0.5 : 0.12) && { if: generateCondition(dice, { ...outer, tests }) }),
     ...(isMatrix && { strategy: generateStrategy(dice, owner, needs) }),
     ...(dice.chance(0.2) && generateRetryPolicy(dice)),
     ...(dice.chance(0.12) && generateTolerance(dice, scope)),
@@ -106,7 +108,11 @@ function generateStrategy(
   const isComputed = lists.length > 0 && dice.chance(0.5);
   const matrix = {
     size: isComputed ? embed(`fromJSON(${dice.pick(lists)})`) : [1, 2, 3].slice(0, dice.int(2, 3)),
-    ...(dice.chance(0.15) && { os: ["linux", "mac"], exclude: [dice.pick([{ size: 1, os: "mac" }, { os: "Linux" }])] }),
+    // The axes are in alphabetical order, because Kubernetes does not keep the order of keys.
+    ...(dice.chance(0.15) && {
+      system: ["linux", "mac"],
+      exclude: [dice.pick([{ size: 1, system: "mac" }, { system: "Linux" }])],
+    }),
     ...(dice.chance(0.2) && { include: [dice.pick([{ size: 4 }, { size: 2, extra: "two" }, { extra: "all" }])] }),
   };
   return {

@@ -19,12 +19,14 @@ export interface ProgramOptions {
   readonly runtimes: readonly string[];
   /** Programs with the same prefix share concurrency groups. Defaults to `name`. */
   readonly groupPrefix?: string;
+  /** Lets gates name their approvers, for tests that can act as those users. */
+  readonly approvers?: boolean;
   readonly without?: readonly Feature[];
 }
 
 /** Generates a valid program from the keys that affect control flow or data. */
 export function generateProgram(dice: Dice, options: ProgramOptions): Program {
-  const { name, runtimes, groupPrefix = name, without = [] } = options;
+  const { name, runtimes, groupPrefix = name, approvers = false, without = [] } = options;
   const actions: Record<string, ActionSpec> = {};
   const workflows: Record<string, WorkflowSpec> = {};
   // Groups are concentrated in a few programs, because scattered members would never meet.
@@ -34,6 +36,7 @@ export function generateProgram(dice: Dice, options: ProgramOptions): Program {
     dice,
     runtimes,
     groupPrefix,
+    approvers,
     wants: (feature, probability) => dice.chance(probability) && !without.includes(feature),
     addAction() {
       const action = `${name}-action${++count}`;

@@ -8,6 +8,7 @@ export interface GeneratorContext {
   readonly dice: Dice;
   readonly runtimes: readonly string[];
   readonly groupPrefix: string;
+  readonly approvers: boolean;
   /** Returns true with the given probability, unless the feature is disabled. */
   wants(feature: Feature, probability: number): boolean;
   /** Adds an Action to the program, and returns its name. */

@@ -1,5 +1,5 @@
 import type { StepSpec } from "#api/kinds/job.ts";
-import type { Dice } from "#test/simulation/dice.ts";
+
 import { generateInputs } from "./inputs.ts";
 import {
   embed,
@@ -42,7 +42,7 @@ export function generateSteps(context: GeneratorContext, owner: StepOwner): { st
     steps.push({
       id,
       ...(dice.chance(index === 1 ? 0.1 : 0.45) && { if: generateCondition(dice, scope) }),
-      ...(kind === "gate" ? generateGate(dice) : generateWork(context, { ...owner, scope }, kind, id)),
+      ...(kind === "gate" ? generateGate(context) : generateWork(context, { ...owner, scope }, kind, id)),
     });
     const output = `steps.${id}.outputs.${kind === "gate" ? "ok" : "value"}`;
     outputs.push(output);
@@ -54,8 +54,18 @@ export function generateSteps(context: GeneratorContext, owner: StepOwner): { st
   return { steps, output: embed(dice.pick(outputs)) };
 }
 
-function generateGate(dice: Dice): StepSpec {
+function generateGate({ dice, approvers }: GeneratorContext): StepSpec {
   const ok = { options: ["yes", "no"], ...(dice.chance(0.8) && { default: dice.pick(["yes", "no"]) }) };
+  if (approvers && dice.chance(0.25)) {
+    const restriction = dice.pick([
+      { users: ["alice"] },
+      { users: ["carol"] },
+      { groups: ["release"] },
+      { excludeSubmitter: true },
+    ]);
+    // The duration ends a gate that nobody is allowed to approve.
+    return { suspend: { outputs: { ok }, approvers: restriction, duration: "5s" } };
+  }
   return { suspend: { outputs: { ok }, ...(dice.chance(0.4) && { duration: dice.pick(["1s", "5s"]) }) } };
 }
 

@@ -1,0 +1,79 @@
+/** Compares generated workflows with the interpreter, for `npm run sim -- --workflows N`. */
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { parse, stringify } from "yaml";
+import { Dice } from "#test/simulation/dice.ts";
+import { type Comparison, compare, type Difference, describeDifference } from "./compare.ts";
+import { generateScenario } from "./generator/scenario.ts";
+import { interpret } from "./interpreter/interpret.ts";
+import type { Scenario } from "./scenario.ts";
+import { shrink } from "./shrink.ts";
+import { playSimulated, simulatedLatencyMs, simulatedOptions } from "./simulated-cluster.ts";
+
+const outputDirectory = ".cache/workflows";
+
+/** Shrinking takes about a hundred simulations, so only the first mismatches are shrunk. */
+const maxShrunk = 2;
+
+export async function checkScenario(scenario: Scenario, printTrace = false): Promise<Comparison> {
+  return compare(scenario, await playSimulated(scenario, printTrace), simulatedLatencyMs);
+}
+
+/** Prints a report, and returns whether all seeds agree with the interpreter. */
+export async function compareWorkflows(from: number, count: number): Promise<boolean> {
+  const applications = new Map<string, number>();
+  const failed: number[] = [];
+  let complete = 0;
+  for (let seed = from; seed < from + count; seed++) {
+    const scenario = generateScenario(seed, simulatedOptions);
+    const { isComplete, differences, applied } = await checkScenario(scenario);
+    if (isComplete) complete++;
+    for (const rule of applied) applications.set(rule, (applications.get(rule) ?? 0) + 1);
+    for (const difference of differences) console.log(`seed ${seed}: ${describeDifference(difference)}`);
+    if (differences[0] && failed.push(seed) <= maxShrunk) await writeMinimal(seed, scenario, differences[0]);
+    if ((seed - from) % 100 === 99) console.error(`${seed - from + 1} of ${count} workflows, ${failed.length} failed`);
+  }
+  console.log("workflows in which each rule applied:");
+  for (const [rule, times] of [...applications].sort()) console.log(`  ${rule}: ${times}`);
+  const partial = count - complete - failed.length;
+  console.log(
+    `${complete} of ${count} workflows agree completely, and ${partial} agree wherever timing does not matter`,
+  );
+  if (failed.length > 0) console.log(`failed: ${failed.join(" ")}`);
+  return failed.length === 0;
+}
+
+/** Prints the differences for a scenario file, and returns whether there are none. */
+export async function compareFile(path: string, printTrace = false): Promise<boolean> {
+  const { differences } = await checkScenario(parse(await readFile(path, "utf8")), printTrace);
+  console.log(differences.map(describeDifference).join("\n") || "the workflow agrees with the interpreter");
+  return differences.length === 0;
+}
+
+async function writeMinimal(seed: number, scenario: Scenario, original: Difference): Promise<void> {
+  let difference = original;
+  const minimal = await shrink(scenario, async (candidate) => {
+    const found = (await differencesIfValid(candidate)).find(({ fact }) => fact === original.fact);
+    difference = found ?? difference;
+    return found !== undefined;
+  });
+  const path = `${outputDirectory}/${seed}.yaml`;
+  await mkdir(outputDirectory, { recursive: true });
+  await writeFile(
+    path,
+    `# ${describeDifference(difference)}\n${stringify(minimal, { aliasDuplicateObjects: false, lineWidth: 0 })}`,
+  );
+  console.log(`To replay a minimal example, run: npm run sim -- --workflow-file ${path} --trace`);
+}
+
+/** Removing a part can leave a dangling reference, or a Suspend without its Resume. */
+async function differencesIfValid(scenario: Scenario): Promise<readonly Difference[]> {
+  try {
+    if (interpret(scenario, new Dice(0, "timing"), simulatedLatencyMs).outcomes.at(-1)?.phase === "Stuck") return [];
+    const outcomes = await playSimulated(scenario);
+    return outcomes[0]?.reason === "InvalidWorkflow"
+      ? []
+      : compare(scenario, outcomes, simulatedLatencyMs, 60).differences;
+  } catch {
+    return [];
+  }
+}

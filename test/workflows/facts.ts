@@ -1,0 +1,58 @@
+/** The results of a scenario, in a form that both the interpreter and a cluster can report. */
+
+type Outputs = Readonly<Record<string, string>> | undefined;
+
+export interface JobOutcome {
+  readonly phase: string;
+  readonly outputs?: Outputs;
+  readonly steps?: readonly { readonly name: string; readonly phase: string }[];
+}
+
+export interface AttemptOutcome {
+  /** The run's final phase, `Stuck` if it never ends, or `RetryRejected`. */
+  readonly phase: string;
+  readonly reason?: string | undefined;
+  readonly outputs?: Outputs;
+  readonly jobs?: Readonly<Record<string, JobOutcome>>;
+  /** One entry for each start of a script or a Batch, also in Actions and called Workflows. */
+  readonly executions?: readonly string[];
+}
+
+/** Independent statements, such as `attempt 1: job a` and `Succeeded`. */
+export type Facts = ReadonlyMap<string, string>;
+
+/** @param saw the script's name, and the values that it read, separated by commas */
+export const describeExecution = (saw: string, downloads: readonly string[]): string =>
+  [saw, ...downloads.toSorted().map((download) => `(${download})`)].join(",");
+
+/** The manual does not specify which of several failures gives a run its reason, so only these reasons are compared. */
+const shutdownReasons = ["Stopped", "Terminated", "TimedOut"];
+
+export function factsOf(outcomes: readonly AttemptOutcome[]): Facts {
+  const facts = new Map<string, string>();
+  for (const [index, { phase, reason = "", outputs, jobs = {}, executions = [] }] of outcomes.entries()) {
+    const add = (subject: string, value: string) => facts.set(`attempt ${index + 1}: ${subject}`, value);
+    const addOutputs = (owner: string, values: Outputs = {}) => {
+      // The name of a Batch is not predictable.
+      for (const [key, value] of Object.entries(values))
+        if (value && key !== "batch") add(`output ${key} of ${owner}`, value);
+    };
+    add("run", shutdownReasons.includes(reason) ? `${phase} (${reason})` : phase);
+    addOutputs("the run", outputs);
+    for (const [id, job] of Object.entries(jobs)) {
+      add(`job ${id}`, job.phase);
+      addOutputs(id, job.outputs);
+      for (const step of job.steps ?? []) if (step.phase !== "Skipped") add(`step ${id}/${step.name}`, step.phase);
+    }
+    for (const [name, starts] of Map.groupBy(executions, (execution) => execution.split(",")[0] ?? "")) {
+      add(
+        `executions of ${name}`,
+        starts
+          .map((start) => `[${start.slice(name.length + 1)}]`)
+          .sort()
+          .join(" "),
+      );
+    }
+  }
+  return facts;
+}

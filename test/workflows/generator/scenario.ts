@@ -1,0 +1,48 @@
+import { Dice } from "#test/simulation/dice.ts";
+import { interpret } from "../interpreter/interpret.ts";
+import type { Attempt, Scenario, TimedAction } from "../scenario.ts";
+import { generateProgram, type ProgramOptions } from "./program.ts";
+import { generateRetry } from "./retry.ts";
+
+/** Generates a program and its users. The interpreter aims the actions at a running attempt, and the Retries at failed jobs. */
+export function generateScenario(seed: number, options: ProgramOptions): Scenario {
+  const dice = new Dice(seed, "scenario");
+  const program = generateProgram(dice, options);
+  const attempts: Attempt[] = [];
+  const predict = (...more: Attempt[]) =>
+    interpret({ program, attempts: [...attempts, ...more] }, new Dice(seed, "aim"), 0);
+  let start: Attempt = program.run.suspend ? { actions: [{ atMs: 1000, action: "Resume" }] } : {};
+  for (;;) {
+    const answer = () => dice.weighted({ yes: 4, no: 1, reject: 2 });
+    const attempt = { ...start, answers: { gate1: answer(), gate2: answer(), gate3: answer() } };
+    const actions = [...(start.actions ?? []), ...generateActions(dice, predict(attempt).durationMs)];
+    // A Resume is rejected while a gate without a default waits, so it is repeated when all gates have been answered.
+    if (actions.some(({ action }) => action === "Suspend")) actions.push({ atMs: 40_700, action: "Resume" });
+    attempts.push({ ...attempt, actions: actions.sort((a, b) => a.atMs - b.atMs) });
+    const { phase, jobs = {} } = predict().outcomes.findLast((outcome) => outcome.jobs) ?? {};
+    if (attempts.length === 3 || !dice.chance((phase === "Failed" ? 0.7 : 0.4) / attempts.length))
+      return { program, attempts };
+    const all = Object.keys(jobs).sort();
+    const failed = all.filter((id) => jobs[id]?.phase === "Failed");
+    start = { retry: generateRetry(dice, { all, failed, hasInputs: program.run.workflowRef !== undefined }) };
+  }
+}
+
+function generateActions(dice: Dice, durationMs: number): TimedAction[] {
+  if (dice.chance(0.65)) return [];
+  const sequence = dice.pick<TimedAction["action"][]>([
+    ["Stop"],
+    ["Stop"],
+    ["Terminate"],
+    ["Resume"],
+    ["Stop", "Terminate"],
+    ["Suspend", "Stop"],
+    ["Stop", "Suspend"],
+    ["Suspend", "Resume"],
+    ["Suspend", "Resume"],
+  ]);
+  // Steps end shortly after whole seconds, so usually nothing else happens at these times.
+  const firstMs = 1000 * Math.floor(dice.int(0, Math.min(durationMs, 20_000)) / 1000) + 700;
+  const gapMs = 1000 * dice.int(2, 5);
+  return sequence.map((action, index) => ({ action, atMs: firstMs + index * gapMs }));
+}

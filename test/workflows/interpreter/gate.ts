@@ -1,0 +1,47 @@
+import { answerAfterMs, requester } from "../scenario.ts";
+import type { Gate, Result, RunState } from "./state.ts";
+import { anyOf, type Predicate, type Task, toMs } from "./timeline.ts";
+
+/** Returns undefined if the gate cannot open without an answer. */
+export function defaultOutputs({ spec }: Gate): Result["outputs"] {
+  const ok = spec.outputs?.ok?.default;
+  return ok === undefined ? undefined : { ok };
+}
+
+/** The requester did not submit the run, but counts as a submitter after changing its inputs. */
+export function mayApprove(run: RunState, { spec }: Gate): boolean {
+  const { users, groups, excludeSubmitter } = spec.approvers ?? {};
+  if (excludeSubmitter && run.hasChangedInputs) return false;
+  return Boolean(
+    (!users && !groups) ||
+      users?.includes(requester.username) ||
+      groups?.some((group) => requester.groups.includes(group)),
+  );
+}
+
+export function* runGate(run: RunState, id: string, spec: Gate["spec"], isEnding: Predicate): Task<Result> {
+  const { time, applied } = run;
+  const gate: Gate = { spec, isResumed: false };
+  const hasExpired = time.after(toMs(spec.duration));
+  const isClosed = anyOf(isEnding, hasExpired, () => gate.isResumed);
+  run.waitingGates.add(gate);
+  yield anyOf(isClosed, time.after(answerAfterMs));
+  yield anyOf(isClosed, time.latency());
+  const ok = run.answers?.[id] ?? "yes";
+  if (ok !== "reject" && !isClosed() && !mayApprove(run, gate)) {
+    applied.add("gate: an approval is denied");
+    yield isClosed;
+  }
+  run.waitingGates.delete(gate);
+  if (isEnding()) return { phase: "Cancelled" };
+  if (isClosed()) {
+    applied.add(gate.isResumed ? "gate: opened by a Resume of the run" : "gate: its duration passes");
+    if (spec.approvers && !gate.isResumed) return { phase: "Failed", isFinal: true };
+    const outputs = defaultOutputs(gate);
+    return outputs ? { phase: "Succeeded", outputs } : { phase: "Failed" };
+  }
+
+  yield time.latency(3);
+  applied.add(ok === "reject" ? "gate: rejected" : "gate: approved");
+  return ok === "reject" ? { phase: "Failed", isFinal: true } : { phase: "Succeeded", outputs: { ok } };
+}

@@ -1,0 +1,160 @@
+import type { JobSpec } from "#api/kinds/job.ts";
+import { cleanupLimit } from "./cleanup.ts";
+import { type Contexts, holds, render, type Status, tryEvaluate } from "./expressions.ts";
+import { joinGroup } from "./groups.ts";
+import {
+  canStartWork,
+  conclusionOf,
+  dependenciesOf,
+  instanceKey,
+  isUnfinished,
+  type JobResult,
+  needsOf,
+  type RunState,
+  required,
+  runContexts,
+} from "./state.ts";
+import { allOf, anyOf, backoffOf, type Task } from "./timeline.ts";
+import { declarationsOf, expandMatrix, withOutputs } from "./values.ts";
+import { hasInputs, type Instance, runAttempt } from "./work.ts";
+
+const interrupted: JobResult = { phase: "Skipped", isInterrupted: true };
+
+/** Runs the jobs that have no result yet. */
+export function* runWorkflow(state: RunState): Task<JobResult> {
+  const { workflow, jobs, time } = state;
+  yield time.latency();
+  const member = joinGroup(state, workflow.concurrency);
+  const run = { ...state, isStopping: anyOf(state.isStopping, () => member.isReplaced) };
+  if (workflow.concurrency) yield time.latency();
+  yield anyOf(member.hasTurn, run.isStopping);
+  const hasTurn = member.hasTurn();
+  function* finish(id: string, job: JobSpec): Task {
+    if (!jobs.has(id)) jobs.set(id, hasTurn ? yield* runJob(run, id, job) : interrupted);
+  }
+  yield allOf(...Object.entries(workflow.jobs).map(([id, job]) => time.spawn(finish(id, job))));
+  member.leave();
+  const results = [...jobs.values()];
+  const phase = run.isStopping() || results.some(isUnfinished) ? "Failed" : "Succeeded";
+  const isFinal = member.isReplaced || results.some((job) => job.isFinal);
+  return { ...withOutputs(phase, declarationsOf(workflow).outputs, runContexts(run)), isFinal };
+}
+
+/** Returns the status functions for a job's `if`. */
+export function jobStatus(
+  { workflow, jobs }: Pick<RunState, "workflow" | "jobs">,
+  id: string,
+  cancelled: boolean,
+): Status {
+  const results = dependenciesOf(workflow, id).map((need) => conclusionOf(required(jobs.get(need))));
+  return {
+    success: !cancelled && results.every((result) => result === "success"),
+    failure: results.includes("failure"),
+    cancelled,
+  };
+}
+
+function* runJob(run: RunState, id: string, job: JobSpec): Task<JobResult> {
+  yield () => needsOf(job).every((need) => run.jobs.has(need));
+  const contexts = runContexts(run);
+  const runsNormally = holds(job.if, contexts, jobStatus(run, id, false));
+  const runsAfterStop = holds(job.if, contexts, jobStatus(run, id, true));
+  const isCancelled = anyOf(
+    run.isTerminated,
+    () => run.isStopping() && !runsAfterStop,
+    cleanupLimit(run, run.hasTimedOut),
+  );
+  if (runsNormally) yield canStartWork(run);
+  if (isCancelled()) return { phase: "Skipped", isInterrupted: runsNormally || run.isTerminated() };
+  if (!run.isStopping() && !runsNormally) return { phase: "Skipped" };
+  if (run.isStopping()) run.applied.add(`job: cleans up after ${run.hasTimedOut() ? "the run's timeout" : "a Stop"}`);
+  const firstAttempt = (run.attempts.get(id) ?? 0) + 1;
+  const countAttempt = (failures: number) => {
+    run.attempts.set(id, Math.max(run.attempts.get(id) ?? 0, firstAttempt + failures));
+    return firstAttempt + failures;
+  };
+  const instance = { run, job, countAttempt, key: instanceKey(id), contexts, isCancelled, limits: [run.slots] };
+  const result = job.strategy ? yield* runMatrix(instance, id) : yield* runInstance(instance);
+  return { ...result, ranForStop: !runsNormally };
+}
+
+function* runMatrix(whole: Instance, id: string): Task<JobResult> {
+  const { run, job } = whole;
+  const { matrix: written, "fail-fast": failsFast = true, "max-parallel": limit = Infinity } = job.strategy ?? {};
+  const combinations = tryEvaluate(() => expandMatrix(written, whole.contexts));
+  if (combinations === undefined) return { phase: "Failed", isTolerated: job["continue-on-error"] === true };
+  const results = combinations.map((matrix) => run.keptInstances.get(instanceKey(id, matrix)));
+  const limits = [run.slots, { free: limit }];
+  whole.countAttempt(0);
+  let hasFailed = false;
+  const isCancelled = anyOf(whole.isCancelled, () => failsFast && hasFailed);
+  function* finish(matrix: Contexts, index: number): Task {
+    if (results[index]) return;
+    const contexts = { ...whole.contexts, matrix, strategy: { "job-index": index, "job-total": results.length } };
+    run.applied.add(index < limit ? "matrix: runs" : "matrix: max-parallel");
+    const key = instanceKey(id, matrix);
+
+    const result = yield* runInstance({ ...whole, key, contexts, isCancelled, limits });
+    if (failsFast && hasFailed) run.applied.add("matrix: fail-fast");
+    hasFailed ||= conclusionOf(result) === "failure" && !result.isReplaced;
+
+    results[index] = { ...result, matrix };
+  }
+  yield allOf(...combinations.map((matrix, index) => run.time.spawn(finish(matrix, index))));
+  const instances = results.map(required);
+  const phase = instances.map(conclusionOf).includes("failure")
+    ? "Failed"
+    : instances.some(isUnfinished)
+      ? whole.isCancelled()
+        ? "Cancelled"
+        : "Failed"
+      : "Succeeded";
+  const outputs = Object.assign({}, ...instances.map((instance) => instance.outputs));
+  return { phase, instances, outputs, isFinal: instances.some((instance) => instance.isFinal) };
+}
+
+function* runInstance(instance: Instance): Task<JobResult> {
+  const { run, job, contexts } = instance;
+  const result = yield* job.concurrency
+    ? withSlot(instance, runInGroup({ ...instance, limits: [] }))
+    : runAttempts(instance);
+  const isTolerated = result.phase === "Failed" && render(job["continue-on-error"], contexts) === "true";
+  if (isTolerated) run.applied.add("job: continue-on-error");
+  return { ...result, isTolerated };
+}
+
+function* withSlot({ run, limits, isCancelled }: Instance, work: Task<JobResult>): Task<JobResult> {
+  const hasSlot = () => limits.every(({ free }) => free > 0);
+  if (!hasSlot()) run.applied.add("job: waits for a slot");
+  yield anyOf(isCancelled, allOf(canStartWork(run), hasSlot));
+  if (isCancelled()) return interrupted;
+  for (const limit of limits) limit.free--;
+  const result = yield* work;
+  for (const limit of limits) limit.free++;
+  return result;
+}
+
+function* runInGroup(instance: Instance): Task<JobResult> {
+  const member = joinGroup(instance.run, instance.job.concurrency);
+  const isCancelled = anyOf(instance.isCancelled, () => member.isReplaced);
+  yield instance.run.time.latency();
+  yield anyOf(isCancelled, member.hasTurn);
+  const notStarted: JobResult = instance.isCancelled() ? interrupted : { phase: "Failed" };
+  const result = isCancelled() ? notStarted : yield* runAttempts({ ...instance, isCancelled });
+  member.leave();
+  return member.isReplaced ? { ...result, isReplaced: true, isFinal: true } : result;
+}
+
+function* runAttempts(instance: Instance): Task<JobResult> {
+  const { run, job, isCancelled } = instance;
+  if (!hasInputs(instance)) return { phase: "Failed" };
+  for (let failures = 0; ; failures++) {
+    const attempt = instance.countAttempt(failures);
+    if (failures > 0) yield anyOf(isCancelled, run.time.after(backoffOf(job.retry, failures)));
+    const result = yield* withSlot(instance, runAttempt(instance, attempt, runWorkflow));
+    if (result.isInterrupted && failures > 0) return { phase: "Cancelled" };
+    if (result.phase !== "Failed" || failures + 1 >= (job.retry?.attempts ?? 1) || isCancelled()) return result;
+    run.applied.add(result.isFinal ? "job: no retry after a decision" : "job: retry");
+    if (result.isFinal) return result;
+  }
+}

@@ -1,0 +1,126 @@
+/** Decides what a Retry keeps, by "Details of a Retry" in docs/reference/workflow-rules.md. */
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { Program } from "../generator/program.ts";
+import type { RetrySpec } from "../generator/retry.ts";
+import { holds, tryEvaluate } from "./expressions.ts";
+import { jobStatus } from "./jobs.ts";
+import {
+  conclusionOf,
+  dependenciesOf,
+  instanceKey,
+  isUnfinished,
+  type JobResult,
+  needsOf,
+  newRunState,
+  required,
+  runContexts,
+  type StoredRun,
+} from "./state.ts";
+import { declarationsOf, expandMatrix, resolveInputs } from "./values.ts";
+
+/** Returns the state in which the next attempt starts, or undefined if there is nothing to retry. */
+export function applyRetry(
+  program: Program,
+  old: StoredRun,
+  retry: RetrySpec,
+  applied: Set<string>,
+): StoredRun | undefined {
+  const { workflow } = old;
+  const inputs = resolveInputs(declarationsOf(workflow), { ...old.inputs, ...retry.inputs });
+  const next = { ...newRunState(workflow, inputs), attempt: old.attempt + 1, attempts: old.attempts };
+  /** The old results, with the new inputs and attempt number. */
+  const current = { ...next, jobs: old.jobs };
+  const ids = Object.keys(workflow.jobs);
+  const specOf = (id: string) => required(workflow.jobs[id]);
+  const resultOf = (id: string) => required(old.jobs.get(id));
+  const dependentsOf = (others: readonly string[]) =>
+    ids.filter((id) => dependenciesOf(workflow, id).some((need) => others.includes(need)));
+
+  const isExcluded = (id: string) =>
+    resultOf(id).phase === "Skipped" &&
+    !dependenciesOf(workflow, id).map(resultOf).some(isUnfinished) &&
+    !holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
+  const candidates = ids.filter((id) => !isExcluded(id));
+
+  const changedInputs = Object.keys(inputs).filter((name) => inputs[name] !== old.inputs[name]);
+  next.hasChangedInputs = old.hasChangedInputs || changedInputs.length > 0;
+  const usesChange = (...parts: unknown[]) =>
+    changedInputs.some((name) => JSON.stringify(parts).includes(`inputs.${name}`));
+  const changed = candidates.filter((id) =>
+    usesChange({ ...specOf(id), strategy: undefined }, !specOf(id).uses && workflow.env),
+  );
+  const recomputed = candidates.filter((id) => usesChange(specOf(id).strategy));
+  const gated = ids.filter((id) => {
+    if (resultOf(id).phase === "Skipped" || !hasGate(program, specOf(id))) return false;
+    const causes = [...changed, ...recomputed.filter((other) => other !== id)];
+    return [...causes, ...dependentsOf(causes)].some((affected) => dependenciesOf(workflow, affected).includes(id));
+  });
+
+  const isSelected = (id: string, result: JobResult, index?: number) => {
+    const { nodeFieldSelector = "type=Job", restartSuccessful = false } = retry;
+    if (!["type=Job", `job=${id}`, `name=${id}`, `name=${id}.${index}`].includes(nodeFieldSelector)) return false;
+    return restartSuccessful || conclusionOf(result) !== "success";
+  };
+  const selected = (retry.restartSuccessful ? ids : candidates).filter((id) =>
+    (resultOf(id).instances ?? [resultOf(id)]).some((result, index) =>
+      isSelected(id, result, resultOf(id).instances && index),
+    ),
+  );
+  const requested = [...selected, ...changed, ...recomputed];
+  if ((retry.nodeFieldSelector ? selected : requested).length === 0) return undefined;
+
+  const cleanup = candidates.filter((id) => resultOf(id).ranForStop || isCleanupJob(current, specOf(id)));
+  const dependents = dependentsOf([...requested, ...gated, ...cleanup]);
+  for (const [cause, jobs] of Object.entries({ selected, changed, recomputed, gated, cleanup, dependents })) {
+    if (jobs.length > 0) applied.add(`Retry: reruns jobs (${cause})`);
+  }
+  for (const id of ids) {
+    const result = resultOf(id);
+    const isOutdated = [...changed, ...dependents].includes(id);
+    for (const { hasBatch, phase, matrix } of result.instances ?? [result]) {
+      if (retry.failedItems && hasBatch && phase !== "Succeeded" && !isOutdated)
+        next.continuedBatches.add(instanceKey(id, matrix));
+    }
+    if (isOutdated || gated.includes(id) || cleanup.includes(id)) continue;
+    if (!requested.includes(id)) next.jobs.set(id, result);
+    else {
+      for (const [index, instance] of result.instances?.entries() ?? []) {
+        if (isSelected(id, instance, index)) continue;
+        if (
+          recomputed.includes(id) &&
+          (conclusionOf(instance) !== "success" || usesChangedStrategy(current, id, index))
+        )
+          continue;
+        next.keptInstances.set(instanceKey(id, instance.matrix), instance);
+      }
+    }
+  }
+  if (next.jobs.size > 0) applied.add("Retry: keeps a job");
+  if (next.keptInstances.size > 0) applied.add("Retry: keeps an instance");
+  return next;
+}
+
+function isCleanupJob(run: StoredRun, job: JobSpec): boolean {
+  return (["Failed", "Cancelled"] as const).some((phase) => {
+    const jobs = new Map(needsOf(job).map((need) => [need, { phase }]));
+    return holds(job.if, runContexts({ ...run, jobs }), {
+      success: false,
+      failure: phase === "Failed" && jobs.size > 0,
+      cancelled: true,
+    });
+  });
+}
+
+function hasGate(program: Program, { uses = "", steps = [] }: JobSpec): boolean {
+  const called = Object.values(program.workflows[uses]?.jobs ?? {});
+  return steps.some((step) => step.suspend) || called.some((job) => hasGate(program, job));
+}
+
+function usesChangedStrategy(run: StoredRun, id: string, index: number): boolean {
+  const job = required(run.workflow.jobs[id]);
+  const before = required(run.jobs.get(id)?.instances);
+  const after = tryEvaluate(() => expandMatrix(job.strategy?.matrix, runContexts(run))) ?? [];
+  const uses = (name: string) => JSON.stringify(job).includes(`strategy.${name}`);
+  const hasMoved = instanceKey(id, before[index]?.matrix) !== instanceKey(id, after[index]);
+  return (uses("job-total") && before.length !== after.length) || (uses("job-index") && hasMoved);
+}

@@ -1,0 +1,57 @@
+import { matchesGlob } from "node:path";
+import type { StepSpec } from "#api/kinds/job.ts";
+import { readScript } from "#test/simulation/script.ts";
+import { describeExecution } from "../facts.ts";
+import { EvaluationError, render, tryEvaluate } from "./expressions.ts";
+import type { Result, RunState, StepScope } from "./state.ts";
+import { anyOf, backoffOf, type Task, timeoutOf } from "./timeline.ts";
+
+/** Runs the attempts of a step with `run`. */
+export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
+  const { workspace, isCancelled } = scope;
+  const { time, applied, executions } = scope.run;
+  const text = tryEvaluate(() => render(step.run, scope.contexts));
+  if (text === undefined) return { phase: "Failed" };
+  const overrides = Object.entries(workspace.variables).filter(([name]) => !scope.stepEnv.includes(name));
+  const env = { ...scope.env, ...Object.fromEntries(overrides) };
+  const downloads = scope.downloads.splice(0);
+  if (workspace.isPodStarting) yield anyOf(isCancelled, time.latency(20));
+  workspace.isPodStarting = false;
+  for (let attempt = 1; ; attempt++) {
+    yield time.latency();
+    if (isCancelled()) return { phase: "Cancelled" };
+    const { program, outputs, variables, artifacts } = readScript(text, env, { runUid: "", attempt });
+    const { saw = "" } = outputs;
+    executions.push(describeExecution(saw, downloads));
+    const hasExited = time.after(program.durationMs + time.drawLatency(0.3));
+    yield anyOf(hasExited, time.after(timeoutOf(step)), isCancelled);
+    // A script can still exit while the request to stop it is on its way.
+    if (isCancelled()) yield anyOf(hasExited, time.latency());
+    const phase = hasExited() ? (program.exitCode ? "Failed" : "Succeeded") : isCancelled() ? "Cancelled" : "Failed";
+    if (phase === "Failed" && !hasExited()) applied.add("step: times out");
+    yield time.latency();
+    if (phase !== "Failed" || attempt >= (step.retry?.attempts ?? 1)) {
+      Object.assign(workspace.variables, variables);
+      if (phase === "Succeeded") for (const name of artifacts) workspace.artifacts[name] = saw;
+      return { phase, outputs };
+    }
+    applied.add("step: retry");
+    yield anyOf(isCancelled, time.after(backoffOf(step.retry, attempt)));
+  }
+}
+
+/** Returns `PATH=PRODUCER` for each artifact that a step receives. */
+export function findDownloads(run: RunState, downloads: NonNullable<StepSpec["artifacts"]>): string[] {
+  return downloads.flatMap(({ from, pattern = "*", path }) => {
+    const [, id = "", , name] = from.split(".");
+    const job = run.jobs.get(id);
+    const found = (job?.instances ?? [job])
+      .flatMap((instance) => Object.entries(instance?.artifacts ?? {}))
+      .filter(([stored]) => matchesGlob(stored, name ?? pattern));
+    if (name !== undefined && (job?.phase !== "Succeeded" || found.length === 0))
+      throw new EvaluationError(`${from} is missing`);
+    if (new Map(found).size < found.length) throw new EvaluationError(`${from} is ambiguous`);
+    if (found.length > 0) run.applied.add("step: downloads an artifact");
+    return found.map(([stored, producer]) => `${name === undefined ? `${path}/${stored}` : path}=${producer}`);
+  });
+}

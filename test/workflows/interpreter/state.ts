@@ -1,0 +1,167 @@
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { Program } from "../generator/program.ts";
+import type { Attempt } from "../scenario.ts";
+import type { Contexts, Strings } from "./expressions.ts";
+
+import type { Predicate, Timeline } from "./timeline.ts";
+
+export type Phase = "Succeeded" | "Failed" | "Cancelled" | "Skipped";
+
+export interface Result {
+  readonly phase: Phase;
+  readonly outputs?: Strings;
+  /** `continue-on-error` applies. */
+  readonly isTolerated?: boolean;
+  /** Some of the work was rejected or replaced, so `retry` does not apply. */
+  readonly isFinal?: boolean;
+}
+
+/** The result of a job or a matrix instance. */
+export interface JobResult extends Result {
+  /** The job was skipped by a Stop, a timeout or fail-fast, and not on purpose. */
+  readonly isInterrupted?: boolean;
+  /** The job's condition was true only because the run was stopping. */
+  readonly ranForStop?: boolean;
+  /** The execution that stored each artifact, by the artifact's name. */
+  readonly artifacts?: Strings;
+  readonly steps?: Readonly<Record<string, Result>>;
+  readonly matrix?: Contexts;
+  readonly instances?: readonly JobResult[];
+  /** A newer member of its concurrency group replaced the job. */
+  readonly isReplaced?: boolean;
+  readonly hasBatch?: boolean;
+}
+
+/** What one attempt of a run shares with the runs that it calls. */
+export interface Environment {
+  readonly program: Program;
+  readonly time: Timeline;
+  readonly answers: Attempt["answers"];
+  readonly groups: Map<string, Member[]>;
+  /** One entry for each start of a script or a Batch. */
+  readonly executions: string[];
+  /** The rules of the manual that have applied. */
+  readonly applied: Set<string>;
+}
+
+export interface Gate {
+  readonly spec: NonNullable<StepSpec["suspend"]>;
+  isResumed: boolean;
+}
+
+/** One attempt of a WorkflowRun. */
+export interface RunState extends Environment {
+  readonly workflow: WorkflowSpec;
+  readonly inputs: Contexts;
+  readonly attempt: number;
+  /** A Retry has changed an input of the top-level run. */
+  readonly hasChangedInputs: boolean;
+  /** The jobs that have finished, or that a Retry has kept. */
+  readonly jobs: Map<string, JobResult>;
+  /** The instances that a Retry has kept of the matrices that run again, by {@link instanceKey}. */
+  readonly keptInstances: ReadonlyMap<string, JobResult>;
+  /** The instances whose Batch a Retry continues, by {@link instanceKey}. */
+  readonly continuedBatches: Set<string>;
+  /** The highest attempt number of each job and its instances. A Retry continues from there. */
+  readonly attempts: Map<string, number>;
+  readonly waitingGates: Set<Gate>;
+  readonly slots: { free: number };
+  readonly isSuspended: Predicate;
+  /** True after a Stop, a Terminate or the timeout. */
+  readonly isStopping: Predicate;
+  readonly isTerminated: Predicate;
+  readonly hasTimedOut: Predicate;
+}
+
+/** A run or a job in a concurrency group. */
+export interface Member {
+  isReplaced: boolean;
+  readonly hasTurn: Predicate;
+  leave(): void;
+}
+
+/** The files of one attempt of a job. */
+export interface Workspace {
+  /** The contents of `$KRUNTIME_ENV`. */
+  readonly variables: Strings;
+  readonly artifacts: Strings;
+  isPodStarting: boolean;
+}
+
+/** What a step inherits from its job or Action. */
+export interface StepScope {
+  readonly run: RunState;
+  readonly workspace: Workspace;
+  readonly attempt: number;
+  readonly contexts: Contexts;
+  readonly env: Strings;
+  /** The names that a step's `env` sets, which `$KRUNTIME_ENV` does not override. */
+  readonly stepEnv: readonly string[];
+  /** Artifacts that the next script receives. */
+  readonly downloads: string[];
+  /** Returns `job.status` for the steps of an Action. */
+  readonly jobStatus?: () => string;
+  readonly isCancelled: Predicate;
+  readonly hasTimedOut: Predicate;
+  /** Not even cleanup can continue. */
+  readonly isAborted: Predicate;
+}
+
+/** Identifies a job, or an instance by its values, across Retries. */
+export const instanceKey = (id: string, matrix: Contexts = {}): string => `${id} ${Object.entries(matrix).sort()}`;
+
+export const canStartWork =
+  (run: RunState): Predicate =>
+  () =>
+    !run.isSuspended() || run.isStopping();
+
+const outcomes = { Succeeded: "success", Failed: "failure", Cancelled: "cancelled", Skipped: "skipped" } as const;
+
+export const conclusionOf = ({ phase, isTolerated }: Result) =>
+  phase === "Failed" && isTolerated ? "success" : outcomes[phase];
+
+/** Returns the `steps`, `needs` or `jobs` context. */
+export function resultsContext(results: Iterable<readonly [string, Result]>): Contexts {
+  const entries = [...results].map(([id, result]) => {
+    const conclusion = conclusionOf(result);
+    return [id, { outputs: result.outputs, outcome: outcomes[result.phase], conclusion, result: conclusion }];
+  });
+  return Object.fromEntries(entries);
+}
+
+export function runContexts({ inputs, attempt, jobs }: Pick<RunState, "inputs" | "attempt" | "jobs">): Contexts {
+  const needs = resultsContext(jobs);
+  return { inputs, run: { attempt }, needs, jobs: needs };
+}
+
+/** Reports whether a result keeps the run from succeeding. */
+export const isUnfinished = (job: JobResult): boolean =>
+  job.isInterrupted || ["failure", "cancelled"].includes(conclusionOf(job));
+
+export const needsOf = (job: JobSpec | undefined): string[] => [job?.needs ?? []].flat().map(String);
+
+/** Returns the direct and indirect dependencies of a job. */
+export const dependenciesOf = (workflow: WorkflowSpec, id: string): string[] =>
+  needsOf(workflow.jobs[id]).flatMap((need) => [need, ...dependenciesOf(workflow, need)]);
+
+export function required<T>(value: T | undefined): T {
+  if (value === undefined) throw new Error("the program refers to something that it does not define");
+  return value;
+}
+
+/** Returns the state of a run before its first attempt. */
+export const newRunState = (workflow: WorkflowSpec, inputs: Contexts) => ({
+  workflow,
+  inputs,
+  attempt: 1,
+  hasChangedInputs: false,
+  jobs: new Map<string, JobResult>(),
+  keptInstances: new Map<string, JobResult>(),
+  continuedBatches: new Set<string>(),
+  attempts: new Map<string, number>(),
+  waitingGates: new Set<Gate>(),
+  slots: { free: Infinity },
+});
+
+export type StoredRun = ReturnType<typeof newRunState>;

@@ -1,0 +1,99 @@
+import type { StepSpec } from "#api/kinds/job.ts";
+import { cleanupLimit } from "./cleanup.ts";
+import { type Contexts, holds, render, renderAll, type Status, tryEvaluate } from "./expressions.ts";
+import { runGate } from "./gate.ts";
+import { findDownloads, runScript } from "./script.ts";
+import {
+  canStartWork,
+  conclusionOf,
+  type Phase,
+  type Result,
+  required,
+  resultsContext,
+  type StepScope,
+} from "./state.ts";
+import { anyOf, type Task, timeoutOf } from "./timeline.ts";
+import { resolveInputs, withOutputs } from "./values.ts";
+
+export interface StepsResult extends Result {
+  readonly steps: Readonly<Record<string, Result>>;
+  /** The contexts for the outputs of the job or Action. */
+  readonly contexts: Contexts;
+}
+
+/** Runs the steps of a job or an Action in order. */
+export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<StepsResult> {
+  const { run } = scope;
+  const steps: Record<string, Result> = {};
+  // The first cause for ending early determines the result.
+  let ending: Phase | undefined;
+  const isEnding = () => {
+    ending ??= scope.hasTimedOut() ? "Failed" : scope.isCancelled() ? "Cancelled" : undefined;
+    return ending !== undefined;
+  };
+  const isAborted = anyOf(scope.isAborted, cleanupLimit(run, isEnding));
+  const hasFailed = () => Object.values(steps).some((step) => conclusionOf(step) === "failure");
+  const status = (): Status => ({
+    success: !isEnding() && !hasFailed(),
+    failure: isEnding() ? ending === "Failed" : hasFailed(),
+    cancelled: isEnding(),
+  });
+  const jobStatus = scope.jobStatus ?? (() => (status().failure ? "failure" : isEnding() ? "cancelled" : "success"));
+  const contexts = (): Contexts => ({
+    ...scope.contexts,
+    steps: resultsContext(Object.entries(steps)),
+    job: { attempt: scope.attempt, status: jobStatus() },
+  });
+  for (const step of specs) {
+    const id = required(step.id);
+    const isWanted = () => !isAborted() && holds(step.if, contexts(), status());
+    const canCleanUp = () => !step.suspend && Object.values(steps).some(({ phase }) => phase !== "Skipped");
+    const isSkipped = () => !isWanted() || (isEnding() && !canCleanUp());
+    yield anyOf(canStartWork(run), isSkipped);
+    if (isSkipped()) {
+      steps[id] = { phase: "Skipped" };
+      continue;
+    }
+    if (!status().success) run.applied.add(isEnding() ? "step: cleans up" : "step: runs after a failure");
+    const isCancelled = () => isEnding() && !isWanted();
+    const hasTimedOut = () => isCancelled() && ending === "Failed";
+    const result = step.suspend
+      ? yield* runGate(run, id, step.suspend, isEnding)
+      : yield* runStep({ ...scope, contexts: contexts(), jobStatus, isCancelled, hasTimedOut, isAborted }, step);
+
+    steps[id] = { ...result, isTolerated: render(step["continue-on-error"], contexts()) === "true" };
+    if (result.phase === "Failed" && steps[id].isTolerated) run.applied.add("step: continue-on-error");
+  }
+  if (isAborted() && !run.isTerminated()) run.applied.add("step: the time for cleanup ends");
+  const isFinal = Object.values(steps).some((step) => step.isFinal);
+  return { contexts: contexts(), phase: ending ?? (hasFailed() ? "Failed" : "Succeeded"), steps, isFinal };
+}
+
+function* runStep(outer: StepScope, step: StepSpec): Task<Result> {
+  const scope = tryEvaluate(() => ({
+    ...outer,
+    env: { ...outer.env, ...renderAll(step.env, outer.contexts) },
+    stepEnv: [...outer.stepEnv, ...Object.keys(step.env ?? {})],
+    downloads: step.artifacts ? findDownloads(outer.run, step.artifacts) : outer.downloads,
+  }));
+  if (scope === undefined) return { phase: "Failed" };
+  return yield* step.uses === undefined ? runScript(scope, step) : runAction(scope, step);
+}
+
+function* runAction(scope: StepScope, step: StepSpec): Task<Result> {
+  const { run } = scope;
+  const action = required(run.program.actions[required(step.uses)]);
+  const given = tryEvaluate(() => renderAll(step.with, scope.contexts));
+  if (given === undefined) return { phase: "Failed" };
+  const contexts = { run: scope.contexts.run, inputs: resolveInputs(action, given) };
+  const env = { ...scope.env, ...renderAll(action.env, contexts) };
+  const timeout = run.time.after(timeoutOf(step));
+  let wasCancelled = false;
+  const hasTimedOut = () => {
+    wasCancelled ||= !timeout() && scope.isCancelled();
+    return timeout() || scope.hasTimedOut();
+  };
+  const result = yield* runSteps({ ...scope, contexts, env, hasTimedOut }, action.steps);
+  run.applied.add(timeout() ? "Action: times out" : "Action: runs");
+  return withOutputs(wasCancelled ? "Cancelled" : result.phase, action.outputs, result.contexts);
+}

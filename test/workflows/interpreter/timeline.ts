@@ -1,0 +1,96 @@
+import type { Dice } from "#test/simulation/dice.ts";
+
+export type Predicate = () => boolean;
+
+/** A coroutine. `yield predicate` waits until the predicate is true. */
+export type Task<T = void> = Generator<Predicate, T, void>;
+
+export const never: Predicate = () => false;
+
+/** Runs tasks in imaginary time. The manual promises no latencies, and no order for simultaneous events, so both are random. */
+export class Timeline {
+  now = 0;
+  readonly #dice: Dice;
+  readonly #latencyMs: number;
+  /** The order of the file is the most likely order, which random choices would rarely produce. */
+  readonly #isOrdered: boolean;
+  readonly #waiting = new Map<Task, Predicate>();
+  readonly #deadlines = new Set<number>();
+
+  constructor(dice: Dice, latencyMs: number) {
+    this.#dice = dice;
+    this.#isOrdered = dice.chance(0.6);
+    this.#latencyMs = latencyMs;
+  }
+
+  /** Returns a predicate that becomes true after the given time, if there is one. */
+  after(ms: number | undefined): Predicate {
+    if (ms === undefined) return never;
+    const due = this.now + ms;
+    this.#deadlines.add(due);
+    return () => this.now >= due;
+  }
+
+  /** Returns a predicate that becomes true after the latency of some API requests. */
+  latency(requests = 1): Predicate {
+    return this.after(this.drawLatency(requests));
+  }
+
+  drawLatency(requests: number): number {
+    return this.#dice.withMean(requests * this.#latencyMs);
+  }
+
+  /** Starts a task, and returns a predicate that becomes true when the task has finished. */
+  spawn(task: Task): Predicate {
+    this.#waiting.set(task, () => true);
+    return () => !this.#waiting.has(task);
+  }
+
+  /** Runs until the task has finished, and abandons all others. Returns false if the task would wait forever. */
+  complete(main: Task): boolean {
+    const hasFinished = this.spawn(main);
+    while (!hasFinished()) {
+      const ready: Task[] = [];
+      this.#waiting.forEach((isReady, task) => {
+        if (isReady()) ready.push(task);
+      });
+      if (ready[0]) {
+        const task = this.#isOrdered ? ready[0] : this.#dice.pick(ready);
+        const next = task.next();
+        if (next.done) this.#waiting.delete(task);
+        else this.#waiting.set(task, next.value);
+      } else {
+        if (this.#deadlines.size === 0) return false;
+        this.now = Math.min(...this.#deadlines);
+        this.#deadlines.delete(this.now);
+      }
+    }
+    return true;
+  }
+}
+
+export const anyOf =
+  (...predicates: readonly Predicate[]): Predicate =>
+  () =>
+    predicates.some((holds) => holds());
+
+export const allOf =
+  (...predicates: readonly Predicate[]): Predicate =>
+  () =>
+    predicates.every((holds) => holds());
+
+export function toMs(duration: string | undefined): number | undefined {
+  if (duration === undefined) return undefined;
+  return Number.parseFloat(duration) * (duration.endsWith("ms") ? 1 : duration.endsWith("s") ? 1000 : 60_000);
+}
+
+export function timeoutOf(spec: {
+  readonly timeout?: string;
+  readonly "timeout-minutes"?: number;
+}): number | undefined {
+  return spec["timeout-minutes"] === undefined ? toMs(spec.timeout) : spec["timeout-minutes"] * 60_000;
+}
+
+/** Returns the delay after the given number of failed attempts. */
+export const backoffOf = (retry: { readonly backoff?: string } | undefined, failures: number): number =>
+  Math.min(60_000, (toMs(retry?.backoff) ?? 1000) * 2 ** (failures - 1));

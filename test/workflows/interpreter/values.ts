@@ -1,0 +1,51 @@
+/** Inputs, outputs and matrices. */
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { type Contexts, looselyEqual, render, type Strings, tryEvaluate } from "./expressions.ts";
+import type { Phase } from "./state.ts";
+
+type Declarations = Pick<WorkflowSpec, "inputs" | "outputs">;
+
+export const declarationsOf = (spec: WorkflowSpec): Declarations =>
+  (spec.on as { workflow_call?: Declarations } | undefined)?.workflow_call ?? spec;
+
+export function resolveInputs({ inputs = {} }: Declarations, given: Contexts): Contexts {
+  const entries = Object.entries(inputs).map(([name, input]) => {
+    const text = String(given[name] ?? input.default ?? input.options?.[0] ?? "");
+    return [name, input.type === "boolean" ? text === "true" : input.type === "number" ? Number(text) : text];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Evaluates the outputs of a job, an Action or a Workflow. A missing value turns a success into a failure. */
+export function withOutputs(
+  phase: Phase,
+  declared: Readonly<Record<string, string | { value: string }>> | undefined,
+  contexts: Contexts,
+): { phase: Phase; outputs: Strings } {
+  const outputs: Strings = {};
+  let isComplete = true;
+  for (const [name, output] of Object.entries(declared ?? {})) {
+    const value = tryEvaluate(() => render(typeof output === "string" ? output : output.value, contexts));
+    if (value === undefined) isComplete = false;
+    else if (value !== "" || phase === "Succeeded") outputs[name] = value;
+  }
+  return { phase: phase === "Succeeded" && !isComplete ? "Failed" : phase, outputs };
+}
+
+/** Returns the values of each instance, by GitHub's rules. */
+export function expandMatrix(matrix: unknown, contexts: Contexts): Contexts[] {
+  const { include = [], exclude = [], ...axes } = matrix as { include?: Contexts[]; exclude?: Contexts[] };
+  let combinations: Contexts[] = [{}];
+
+  for (const [key, axis] of Object.entries(axes)) {
+    const values: unknown[] = Array.isArray(axis) ? axis : JSON.parse(render(axis, contexts));
+    combinations = combinations.flatMap((others) => values.map((value) => ({ ...others, [key]: value })));
+  }
+  const matches = (combination: Contexts, entry: Contexts) =>
+    Object.keys(entry).every((key) => !(key in axes) || looselyEqual(combination[key], entry[key]));
+  combinations = combinations.filter((combination) => !exclude.some((entry) => matches(combination, entry)));
+  return [
+    ...combinations.map((values) => Object.assign({}, values, ...include.filter((entry) => matches(values, entry)))),
+    ...include.filter((entry) => !combinations.some((values) => matches(values, entry))),
+  ];
+}

@@ -1,0 +1,88 @@
+/** One attempt of a job, which runs steps, a Batch or a called Workflow. */
+import type { JobBatch, JobSpec } from "#api/kinds/job.ts";
+import { failsAlways } from "#test/simulation/item-worker.ts";
+import { type Contexts, renderAll, type Strings, tryEvaluate } from "./expressions.ts";
+import { findDownloads } from "./script.ts";
+import { canStartWork, type JobResult, newRunState, type RunState, required } from "./state.ts";
+import { runSteps } from "./steps.ts";
+import { anyOf, never, type Predicate, type Task, timeoutOf } from "./timeline.ts";
+import { declarationsOf, resolveInputs, withOutputs } from "./values.ts";
+
+/** A job, or one instance of a matrix. */
+export interface Instance {
+  readonly run: RunState;
+  readonly job: JobSpec;
+  readonly key: string;
+  /** The slots of `parallelism` and `max-parallel`. */
+  readonly limits: readonly { free: number }[];
+  readonly contexts: Contexts;
+  readonly isCancelled: Predicate;
+  /** Records that an attempt is queued, and returns its `job.attempt`. */
+  countAttempt(failures: number): number;
+}
+
+/** A job fails without an attempt if a value or an artifact that it needs is missing. */
+export function hasInputs({ run, job, contexts }: Instance): boolean {
+  const downloads = job.steps?.flatMap(({ artifacts = [] }) => artifacts) ?? [];
+  if (job.batch?.itemsFrom) downloads.push({ from: job.batch.itemsFrom, path: "" });
+  return (
+    tryEvaluate(() => [findDownloads(run, downloads), renderAll({ ...job.env, ...job.with }, contexts)]) !== undefined
+  );
+}
+
+type RunWorkflow = (run: RunState) => Task<JobResult>;
+
+export function* runAttempt(instance: Instance, attempt: number, runWorkflow: RunWorkflow): Task<JobResult> {
+  const { run, job, contexts, isCancelled } = instance;
+  if (job.uses !== undefined) return yield* runCall(instance, job.uses, runWorkflow);
+  const env = renderAll({ ...run.workflow.env, ...job.env }, contexts);
+  if (job.batch) return yield* runBatch(instance, job.batch, env);
+  const workspace = { variables: {}, artifacts: {}, isPodStarting: job.isolation === "Pod" };
+  const hasTimedOut = run.time.after(timeoutOf(job));
+  const scope = { run, workspace, attempt, contexts, env, stepEnv: [], downloads: [], isCancelled, hasTimedOut };
+  const result = yield* runSteps({ ...scope, isAborted: run.isTerminated }, job.steps ?? []);
+  if (hasTimedOut()) run.applied.add("job: times out");
+  if (job.isolation === "Pod") run.applied.add("job: is isolated");
+  return { ...result, ...withOutputs(result.phase, job.outputs, result.contexts), artifacts: workspace.artifacts };
+}
+
+function* runCall(
+  { run, job, contexts, isCancelled }: Instance,
+  name: string,
+  runWorkflow: RunWorkflow,
+): Task<JobResult> {
+  const workflow = required(run.program.workflows[name]);
+  const given = renderAll(job.with, contexts);
+  run.applied.add("job: calls a Workflow");
+  function* propagateStop(): Task {
+    yield isCancelled;
+    yield run.time.latency();
+  }
+  const result = yield* runWorkflow({
+    ...run,
+    ...newRunState(workflow, resolveInputs(declarationsOf(workflow), given)),
+    isSuspended: () => !canStartWork(run)(),
+    isStopping: run.time.spawn(propagateStop()),
+    hasTimedOut: never,
+    hasChangedInputs: run.hasChangedInputs,
+  });
+  yield run.time.latency();
+  return isCancelled() ? { ...result, phase: "Cancelled" } : result;
+}
+
+function* runBatch({ run, key, isCancelled }: Instance, batch: JobBatch, env: Strings): Task<JobResult> {
+  const { itemsFrom: from, completions = 0 } = batch;
+
+  // Every generated artifact with items has the same three.
+  const items = from
+    ? ["1", "2", "3"]
+    : (batch.items?.match(/\d+/g) ?? Array.from({ length: completions }, (_, index) => `${index}`));
+  const isContinued = run.continuedBatches.delete(key);
+  run.applied.add(isContinued ? "Retry: continues a Batch" : "job: runs a Batch");
+  if (!isContinued) run.executions.push(env.SAW ?? "");
+  yield anyOf(isCancelled, run.time.latency(20));
+  if (isCancelled()) return { phase: "Cancelled", hasBatch: true };
+  const failed = items.filter(failsAlways).length;
+  const outputs = { succeeded: `${items.length - failed}`, failed: `${failed}` };
+  return { phase: failed > 0 ? "Failed" : "Succeeded", outputs, hasBatch: true };
+}

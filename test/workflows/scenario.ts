@@ -1,0 +1,45 @@
+import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
+import type { Program } from "./generator/program.ts";
+import type { RetrySpec } from "./generator/retry.ts";
+
+/** A program, and everything that its users do. */
+export interface Scenario {
+  readonly program: Program;
+  /** The first attempt of the run, and one more for each Retry. */
+  readonly attempts: readonly Attempt[];
+}
+
+export interface Attempt {
+  /** The options of the Retry that starts this attempt. */
+  readonly retry?: RetrySpec;
+  /** In order of time, which counts from the start of the attempt. Actions after its end are dropped. */
+  readonly actions?: readonly TimedAction[];
+  /** How the gates with each step ID are answered. The default is `yes`. */
+  readonly answers?: Readonly<Record<string, "yes" | "no" | "reject">> | undefined;
+}
+
+export interface TimedAction {
+  readonly atMs: number;
+  readonly action: "Suspend" | "Resume" | "Stop" | "Terminate";
+}
+
+/** How long each gate waits for its answer. */
+export const answerAfterMs = 3000;
+
+/** The user who sends all WorkflowActions. Another user submits the run. */
+export const requester = { username: "alice", groups: ["release"] };
+
+/** Builds the WorkflowActions that an attempt sends to the run with the given name. */
+export function actionsOf({ retry = {}, answers }: Attempt, name: string) {
+  const common = { workflowRef: { name }, requester };
+  return {
+    retry: (): WorkflowActionSpec => ({ ...common, action: "Retry", retry }),
+    timed: ({ action }: TimedAction): WorkflowActionSpec => ({ ...common, action }),
+    answer(job: string, gate: string): WorkflowActionSpec {
+      const nodeFieldSelector = `name=${job}/${gate}`;
+      const ok = answers?.[gate] ?? "yes";
+      if (ok === "reject") return { ...common, action: "Stop", stop: { nodeFieldSelector } };
+      return { ...common, action: "Resume", resume: { nodeFieldSelector, outputParameters: { ok } } };
+    },
+  };
+}

@@ -1,0 +1,48 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { parse } from "yaml";
+import { compare, describeDifference } from "./compare.ts";
+import { checkScenario } from "./compare-seeds.ts";
+import { generateScenario } from "./generator/scenario.ts";
+import type { Scenario } from "./scenario.ts";
+import { shrink } from "./shrink.ts";
+import { playSimulated, simulatedLatencyMs, simulatedOptions } from "./simulated-cluster.ts";
+
+const regressions = new URL("regressions/", import.meta.url);
+
+test.each(Array.from({ length: 20 }, (_, index) => index + 1))(
+  "generated workflow %i agrees with the interpreter",
+  async (seed) => {
+    const { differences } = await checkScenario(generateScenario(seed, simulatedOptions));
+    expect(differences.map(describeDifference), `npm run sim -- --workflows 1 --from ${seed}`).toEqual([]);
+  },
+);
+
+test.each(readdirSync(regressions))("%s agrees with the interpreter", async (file) => {
+  const scenario = parse(readFileSync(new URL(file, regressions), "utf8"));
+  expect(await checkScenario(scenario)).toMatchObject({ isComplete: true, differences: [] });
+});
+
+const job = (run: string, more: object = {}) => ({ "runs-on": "bash", steps: [{ id: "script1", run }], ...more });
+
+const scenarioOf = (jobs: Record<string, ReturnType<typeof job>>): Scenario => ({
+  program: { actions: {}, workflows: {}, run: { jobs } },
+  attempts: [{}],
+});
+
+test("the comparison notices a script that runs once too often", async () => {
+  const script = "sim output saw deploy,live\nsim exits 1";
+  const outcomes = await playSimulated(scenarioOf({ a: job(script, { retry: { attempts: 2 } }) }));
+  expect(compare(scenarioOf({ a: job(script) }), outcomes, simulatedLatencyMs).differences).toEqual([
+    { fact: "attempt 1: executions of deploy", expected: "[live]", actual: "[live] [live]" },
+  ]);
+});
+
+test("shrinking removes the jobs, keys and lines that a failure does not need", async () => {
+  const large = scenarioOf({
+    a: job("sim output saw a"),
+    b: job("sim output saw b,1\nsim lasts 5\nsim exits 3", { needs: ["a"] }),
+  });
+  const minimal = await shrink(large, async (candidate) => JSON.stringify(candidate).includes("exits 3"));
+  expect(minimal.program.run.jobs).toEqual({ b: job("sim output saw b\nsim exits 3") });
+});
