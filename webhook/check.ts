@@ -54,3 +54,24 @@ export async function checkCreatePermission(
     return { kind: "undecided", message };
   }
 }
+
+/**
+ * Requires permission to create WorkflowRuns if the request would change the code that a run executes.
+ *
+ * @param findSubject returns what needs the permission, if anything. It is called only for users who may lack the permission.
+ */
+export async function checkRunPermissionIf(
+  request: Review,
+  lookups: Lookups,
+  findSubject: () => Promise<string | undefined>,
+): Promise<Verdict> {
+  const verdict = await checkCreatePermission("", "workflowruns", request, lookups);
+  if (!("message" in verdict)) return verdict;
+  try {
+    const subject = await findSubject();
+    return subject === undefined ? admitted : { ...verdict, message: `${subject}${verdict.message}` };
+  } catch (error) {
+    const message = `could not check whether the request requires permission to create workflowruns: ${asError(error).message}`;
+    return { kind: "undecided", message };
+  }
+}

@@ -1,3 +1,4 @@
+import { archivedWorkflowRuns } from "#api/archive-api.ts";
 import { BoundedMap } from "#api/bounded-map.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
@@ -41,6 +42,16 @@ export interface Lookups {
   workflowRun(namespace: string, name: string): Promise<WorkflowRun | undefined>;
   workflow(namespace: string, name: string): Promise<Workflow | undefined>;
   action(namespace: string, name: string): Promise<Action | undefined>;
+  /** Lists some of the Workflows in a namespace. `token` is the `metadata.continue` of the previous page. */
+  workflowPage(
+    namespace: string,
+    token?: string,
+  ): Promise<{ readonly items: readonly Workflow[]; readonly metadata: { readonly continue?: string } }>;
+  /** Returns an archived run, without its jobs, and its frozen templates. */
+  archivedRun(
+    namespace: string,
+    uid: string,
+  ): Promise<{ readonly workflowRun: WorkflowRun; readonly snapshot?: ControllerRevision } | undefined>;
   /** Returns a WorkflowRun's frozen templates, or any other object with that name. */
   snapshot(namespace: string, name: string): Promise<ControllerRevision | undefined>;
   /**
@@ -75,6 +86,9 @@ const remembered = { resourceVersion: "0" };
 /** The steps that start within this time share one read of their WorkflowRun, and one read of their workspace. */
 const reuseMs = 500;
 
+/** A Workflow can have more than 1 MiB, so small pages limit the memory of a request. */
+const pageSize = "25";
+
 type Read<T> = (namespace: string, name: string) => Promise<T | undefined>;
 
 function reusing<T>(read: Read<T>, clock: Clock): Read<T> {
@@ -91,12 +105,12 @@ function reusing<T>(read: Read<T>, clock: Clock): Read<T> {
 
 /** Looks up objects through the API server. */
 export function liveLookups(client: () => Client, clock: Clock): Lookups {
+  const get = <T>(path: string, how: Pick<ApiRequest, "query" | "accept">) =>
+    client().transport.request<T>({ method: "GET", path, timeoutMs: lookupTimeoutMs, ...how });
   const read =
     <T extends KubeObject>(resource: ResourceType<T>, how: Pick<ApiRequest, "query" | "accept"> = {}) =>
-    (namespace: string, name: string): Promise<T | undefined> => {
-      const path = pathOf(resource, { namespace, name });
-      return orNothing(client().transport.request<T>({ method: "GET", path, timeoutMs: lookupTimeoutMs, ...how }));
-    };
+    (namespace: string, name: string): Promise<T | undefined> =>
+      orNothing(get<T>(pathOf(resource, { namespace, name }), how));
   return {
     runtime: read(runtimes),
     run: read(runs),
@@ -106,6 +120,14 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     workflowRun: read(workflowRuns),
     workflow: read(workflows),
     action: read(actions),
+    workflowPage: (namespace, token) =>
+      get(pathOf(workflows, { namespace }), { query: { limit: pageSize, ...(token && { continue: token }) } }),
+    archivedRun: (namespace, name) =>
+      orNothing(
+        get(pathOf(archivedWorkflowRuns, { namespace, name, subresource: "record" }), {
+          query: { view: "definition" },
+        }),
+      ),
     snapshot: read(controllerRevisions),
     recentWorkspace: reusing(read(persistentWorkspaces, { query: remembered }), clock),
     recentWorkflowRun: reusing(read<KubeObject>(workflowRuns, { query: remembered, accept: metadataOnly }), clock),

@@ -5,13 +5,14 @@ import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { withUid } from "#kube/testing/with-uid.ts";
 import { snapshotOf } from "#workflows/snapshot.ts";
+import type { Lookups } from "./lookups.ts";
 import { review } from "./review.ts";
 import { childMeta, controller, lookups } from "./testing/objects.ts";
 
 const workflow: Workflow = {
   metadata: { uid: "uid", name: "ci", namespace: "n" },
   spec: parse(`
-inputs: {version: {required: true}, count: {type: number}, level: {type: choice, options: [low, high]}}
+inputs: {version: {required: true}, github_server_url: {default: a}, count: {type: number}, level: {type: choice, options: [low, high]}}
 jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}}`),
 };
 const run: WorkflowRun = {
@@ -26,16 +27,22 @@ const action = (inputs: object, more: object = {}): WorkflowAction => ({
   spec: { workflowRef: { name: "w", ...more }, action: "Retry", retry: { inputs: { ...inputs } } },
 });
 
+const requester = { username: "operator" };
+
 /** Returns the errors of an action on a run. By default, the run's Workflow is frozen. */
 async function errors(object: WorkflowAction, target: WorkflowRun | undefined, isFrozen = true) {
   const deps = {
     controller,
     lookups: lookups({
       workflowRun: async () => target,
+      mayStart: async () => ({ allowed: true }),
       snapshot: async () => (isFrozen ? withUid(snapshotOf(run, workflow)) : undefined),
     }),
   };
-  const verdict = await review({ operation: "CREATE", kind: "WorkflowAction", namespace: "n", object }, deps);
+  const verdict = await review(
+    { operation: "CREATE", kind: "WorkflowAction", namespace: "n", object, requester },
+    deps,
+  );
   return verdict.kind === "invalid" ? verdict.errors.map(({ path, message }) => `${path}: ${message}`) : verdict.kind;
 }
 
@@ -66,4 +73,34 @@ test("neither an action without inputs nor an update looks anything up", async (
   expect(await review({ ...asked, operation: "CREATE", object: action({}) }, deps)).toMatchObject(admitted);
   const object = action({ other: 1 });
   expect(await review({ ...asked, operation: "UPDATE", object, oldObject: object }, deps)).toMatchObject(admitted);
+});
+
+const snapshot = withUid(snapshotOf(run, workflow));
+const unavailable = () => Promise.reject(new Error("unavailable"));
+const missing = { workflowRun: async () => undefined, archivedRun: async () => undefined };
+const archived = { ...missing, archivedRun: async () => ({ workflowRun: run, snapshot }) };
+const [code, ordinary] = [{ github_server_url: "b" }, { version: "2" }];
+const withServer = { ...run, spec: { ...run.spec, inputs: { ...ordinary, ...code } } };
+
+test.each<[string, object, Partial<Lookups>, string]>([
+  ["an ordinary input", ordinary, {}, "admitted"],
+  ["an input that selects code", code, {}, "forbidden"],
+  ["its default, which can override the run's event", { github_server_url: "a" }, {}, "forbidden"],
+  ["the value that the run was given", code, { workflowRun: async () => withServer }, "admitted"],
+  ["code, with permission to create runs", code, { mayStart: async () => ({ allowed: true }) }, "admitted"],
+  ["code, while the permission cannot be checked", code, { mayStart: unavailable }, "undecided"],
+  ["an ordinary input of an archived run", ordinary, archived, "admitted"],
+  ["the code of an archived run", code, archived, "forbidden"],
+  ["an input while the archive is unavailable", code, { ...missing, archivedRun: unavailable }, "undecided"],
+  ["an input of a run that may appear later", ordinary, missing, "forbidden"],
+])("a Retry that sets %s", async (_, inputs, given, verdict) => {
+  const found = lookups({
+    workflowRun: async () => run,
+    snapshot: async () => snapshot,
+    mayStart: async () => ({ allowed: false, why: "" }),
+    ...given,
+  });
+  const request = { operation: "CREATE", kind: "WorkflowAction", namespace: "n", requester } as const;
+  const object = action(inputs, { uid: "w-uid" });
+  expect((await review({ ...request, object }, { controller, lookups: found })).kind).toBe(verdict);
 });

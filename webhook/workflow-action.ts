@@ -1,41 +1,75 @@
+import { jsonEqual } from "#api/json.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { snapshotName } from "#api/names.ts";
+import type { ControllerRevision } from "#kube/builtin.ts";
+import { codeInputs } from "#workflows/code-inputs.ts";
 import { compileInputs } from "#workflows/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import { overrideInputs } from "#workflows/run-inputs.ts";
-import { readSnapshot } from "#workflows/snapshot.ts";
-import type { Check } from "./check.ts";
+import { givenInputs, overrideInputs } from "#workflows/run-inputs.ts";
+import { readSnapshot, type Snapshot } from "#workflows/snapshot.ts";
+import { type Check, checkRunPermissionIf, type Review } from "./check.ts";
 import type { Lookups } from "./lookups.ts";
 import { controllingWorkflowRun } from "./ownership.ts";
 import { admitted, verdictOf } from "./verdict.ts";
 
 /**
- * Validates the inputs of a Retry against the WorkflowRun's frozen Workflow, if it is available. The controller checks
- * everything else about the target when it applies the action.
+ * Validates the inputs of a Retry against the WorkflowRun's frozen Workflow, if it is available, and checks the permission to
+ * change them. The controller checks everything else about the target when it applies the action.
  */
-export const checkWorkflowAction: Check<WorkflowAction> = async ({ object, namespace }, { lookups }) => {
-  const { workflowRef, retry } = object.spec;
-  const { inputs = {} } = retry ?? {};
+export const checkWorkflowAction: Check<WorkflowAction> = async (request, { lookups }) => {
+  const { workflowRef, retry: { inputs = {} } = {} } = request.object.spec;
   if (Object.keys(inputs).length === 0) return admitted;
-  const run = await lookups.workflowRun(namespace, workflowRef.name);
-  const { uid = "" } = run?.metadata ?? {};
-  // The controller reports a run that is missing or is a child of another run.
-  if (run === undefined || (workflowRef.uid ?? uid) !== uid || controllingWorkflowRun(run) !== undefined)
-    return admitted;
-  const declared = run.spec.workflowRef === undefined ? {} : await declaredInputs(run, uid, namespace, lookups);
-  if (declared === undefined) return admitted;
-  const override = overrideInputs(compileInputs(declared, "").inputs, run, inputs, "spec.retry.inputs");
-  return override.ok ? admitted : verdictOf(override.errors);
+  const live = await liveTarget(request, lookups);
+  if (live !== undefined) {
+    const declared = compileInputs(plainTriggers(live.snapshot.workflow?.spec ?? {}).inputs, "").inputs;
+    const override = overrideInputs(declared, live.run, inputs, "spec.retry.inputs");
+    if (!override.ok) return verdictOf(override.errors);
+  }
+  return checkRunPermissionIf(request, lookups, async () => {
+    const target = live ?? (await archivedTarget(request, lookups));
+    // The run could appear before the controller processes the action.
+    if (target === undefined)
+      return `no started top-level WorkflowRun ${workflowRef.name} was found, so setting spec.retry.inputs`;
+    // Even an input's default is a change, because a given value overrides the run's event.
+    const changed = Object.keys(inputs).filter((name) => !jsonEqual(inputs[name], givenInputs(target.run)[name]));
+    const [name] = codeInputs(target.snapshot, changed);
+    return name && `spec.retry.inputs.${name} can select code or a cache scope, so changing it`;
+  });
 };
 
-/** Returns the inputs that a run's frozen Workflow declares, or undefined if it is not frozen. */
-async function declaredInputs(
-  run: Parameters<typeof readSnapshot>[1],
-  uid: string,
-  namespace: string,
-  lookups: Pick<Lookups, "snapshot">,
-) {
-  const revision = await lookups.snapshot(namespace, snapshotName(run.metadata.name, uid));
+/** A top-level run and its frozen templates. */
+interface Target {
+  readonly run: WorkflowRun;
+  readonly snapshot: Snapshot;
+}
+
+async function liveTarget(
+  { object, namespace }: Review<WorkflowAction>,
+  lookups: Lookups,
+): Promise<Target | undefined> {
+  const { name, uid } = object.spec.workflowRef;
+  const run = await lookups.workflowRun(namespace, name);
+  if (run === undefined || (uid && uid !== run.metadata.uid) || controllingWorkflowRun(run)) return undefined;
+  return targetOf(
+    run,
+    run.spec.workflowRef && (await lookups.snapshot(namespace, snapshotName(name, run.metadata.uid))),
+  );
+}
+
+async function archivedTarget(
+  { object, namespace }: Review<WorkflowAction>,
+  lookups: Lookups,
+): Promise<Target | undefined> {
+  const { uid } = object.spec.workflowRef;
+  const record = uid ? await lookups.archivedRun(namespace, uid) : undefined;
+  // The archive also finds runs by name.
+  return record && record.workflowRun.metadata.uid === uid ? targetOf(record.workflowRun, record.snapshot) : undefined;
+}
+
+function targetOf(run: WorkflowRun, revision: ControllerRevision | undefined): Target | undefined {
+  // A run with inline jobs has no inputs.
+  if (run.spec.workflowRef === undefined) return { run, snapshot: { workflows: [], actions: [] } };
   const read = revision && readSnapshot(revision, run);
-  return read?.ok === true ? plainTriggers(read.snapshot.workflow?.spec ?? {}).inputs : undefined;
+  return read?.ok ? { run, snapshot: read.snapshot } : undefined;
 }

@@ -1,4 +1,5 @@
 /** The admission rules for Workflows and Actions. */
+
 import type { FieldError } from "#api/field-error.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
@@ -8,6 +9,7 @@ import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
 import { type Check, checkCreatePermission, type Review } from "./check.ts";
 import { usageWarnings } from "./live-templates.ts";
+import { checkScheduledUse } from "./scheduled-use.ts";
 import { admitted, verdictOf } from "./verdict.ts";
 
 export const checkWorkflow: Check<Workflow> = async (request, { lookups }) => {
@@ -18,6 +20,9 @@ export const checkWorkflow: Check<Workflow> = async (request, { lookups }) => {
   if (plainTriggers(spec).schedule.length > 0) {
     const verdict = await checkCreatePermission("spec.on.schedule", "workflowruns", request, lookups);
     if (verdict.kind === "forbidden") return { ...verdict, message: `${verdict.message}, or remove the schedule` };
+    if (verdict.kind !== "admitted") return verdict;
+  } else {
+    const verdict = await checkScheduledUse(request, lookups);
     if (verdict.kind !== "admitted") return verdict;
   }
   return verdictOf(
@@ -37,7 +42,10 @@ export const checkAction: Check<Action> = async (request, { lookups }) => {
     const compiled = await lookups.inSlices(compilingAction(spec));
     return compiled.ok ? [] : compiled.errors;
   });
-  return verdictOf(errors, operation === "CREATE" ? changedByYaml(object.spec) : []);
+  if (errors.length > 0) return verdictOf(errors);
+  const verdict = await checkScheduledUse(request, lookups);
+  if (verdict.kind !== "admitted") return verdict;
+  return verdictOf([], operation === "CREATE" ? changedByYaml(object.spec) : []);
 };
 
 /** Returns the compiler errors that a request introduces. Existing errors are ignored. */

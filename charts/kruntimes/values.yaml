@@ -93,7 +93,7 @@ webhook:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 512Mi }
   # What happens to requests for Runs, Runtimes and workspaces while the webhook is unavailable: `Fail` or `Ignore`. Regardless of
-  # this value, Runs that use a workspace and Workflows that have triggers are rejected. Other workflow objects are accepted,
+  # this value, requests that need a permission check, such as Runs that use a workspace, are rejected. Other workflow objects are accepted,
   # because the controller validates them again.
   failurePolicy: Fail
   # Removes `metadata.managedFields` from new Runs, except those created by server-side apply. This makes each write of a Run

@@ -55,6 +55,16 @@ export async function handleArchiveRequest(
   if (isRead && name !== undefined) {
     const { object, record } = await reader.find(resource, { namespace, name });
     if (subresource === undefined) return asTable([served(object)], {}) || served(object);
+    // The webhook needs only the definition and the inputs, and a whole record could exhaust its memory.
+    if (query.view === "definition") {
+      const { workflowRun: run, snapshot } = record;
+      return {
+        apiVersion,
+        kind: "ArchiveRecord",
+        workflowRun: { ...run, status: { ...run.status, jobs: {} } },
+        snapshot,
+      };
+    }
     return { apiVersion, kind: "ArchiveRecord", ...record, calledRuns: record.calledRuns.map(marked) };
   }
   if (isRead && isWorkflowRun) {

@@ -110,9 +110,11 @@ const table: Record<string, Permissions> = {
   },
   webhook: {
     everywhere: [
-      ...["runs", "runtimes", "functions", "persistentworkspaces", "workflowruns", "workflows", "actions"].map(
+      ...["runs", "runtimes", "functions", "persistentworkspaces", "workflowruns", "actions"].map(
         (plural) => `${plural}.kruntimes.io [get]`,
       ),
+      "workflows.kruntimes.io [get list]",
+      "archivedworkflowruns.archive.kruntimes.io/record [get]",
       "sessionsnapshots.kruntimes.io [get]",
       "controllerrevisions.apps [get]",
       "subjectaccessreviews.authorization.k8s.io [create]",

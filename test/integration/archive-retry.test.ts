@@ -3,9 +3,12 @@ import { dirname } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { systemClock } from "#kube/system.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { createRelease, leaveCluster, runRelease } from "#test/support/archived-runs.ts";
+import { liveLookups } from "#webhook/lookups.ts";
+import { review } from "#webhook/review.ts";
 
 test("a real agent's sweep keeps an archived run's data, and krt retries that run", { timeout: 180_000 }, async () => {
   const cluster = await TestCluster.start({ storage: "sqlite", pool: { sweepIntervalMs: 1000 } });
@@ -46,12 +49,34 @@ test("the archive keeps who acted, and a Retry from it still excludes the submit
   await cluster.create(runtimes, bashRuntime());
   await cluster.create(workflows, { metadata, spec: { inputs: { version: { default: "1" } }, jobs } });
   await cluster.create(workflowRuns, { metadata, spec: { workflowRef: { name: "ship" } } });
-  await Promise.all([waits("staging"), waits("prod")]);
+  const [run] = await Promise.all([waits("staging"), waits("prod")]);
   await krt("resume ship --node-field-selector job=staging");
   await krt("stop ship --node-field-selector job=prod");
   await leaveCluster(cluster, "ship");
   expect((await krt("get ship")).out).toMatch(/ask +Succeeded .*approved by krt-local/);
   expect((await krt("describe ship")).out).toMatch(/Resume +krt-local +staging\/ask\n.*Stop +krt-local +prod\/ask/);
+
+  // A local cluster permits everything, so replace the access review to make the webhook read the archive.
+  const lookups = {
+    ...liveLookups(() => cluster.client, systemClock),
+    mayStart: async () => ({ allowed: false, why: "" }) as const,
+  };
+  for (const [input, kind] of Object.entries({ version: "admitted", github_sha: "forbidden" })) {
+    const spec = {
+      workflowRef: { name: "ship", uid: run.metadata.uid },
+      action: "Retry",
+      retry: { inputs: { [input]: "2" } },
+    };
+    const object = { metadata: { ...metadata, uid: "retry" }, spec };
+    const request = {
+      operation: "CREATE",
+      kind: "WorkflowAction",
+      namespace,
+      object,
+      requester: { username: "ann" },
+    } as const;
+    expect(await review(request, { lookups, controller: "" })).toMatchObject({ kind });
+  }
 
   await krt("retry ship --set version=2");
   expect((await waits("prod")).status).toMatchObject({

@@ -75,6 +75,8 @@ export const lookups = (given: Partial<Lookups>): Lookups => ({
   workflowRun: never("a WorkflowRun"),
   workflow: never("a Workflow"),
   action: never("an Action"),
+  workflowPage: async () => ({ items: [], metadata: {} }),
+  archivedRun: never("an archived run"),
   snapshot: never("a ControllerRevision"),
   recentWorkspace: given.workspace ?? never("a workspace"),
   recentWorkflowRun: given.workflowRun ?? never("a WorkflowRun"),

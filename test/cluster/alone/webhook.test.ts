@@ -2,14 +2,16 @@
  * Tests the webhook's cost and the effect of its absence. The workspace permission check fails closed, but workflows are still
  * admitted.
  */
+
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { apiVersion, labels } from "#api/labels.ts";
-import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { annotations, apiVersion, labels } from "#api/labels.ts";
+import { persistentWorkspaces, runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { pods, secrets } from "#kube/builtin.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { StatusError } from "#kube/transport.ts";
 import { bashRun, installPlatform, platformNamespace, release, usernameOf } from "../platform.ts";
 import { adminClient, apply, attempt, kubectl, testNamespace, until } from "../support.ts";
+import { createTeam, otherServer } from "../team.ts";
 
 beforeAll(() => installPlatform());
 // Each test must restore the replicas and permissions that it changes outside the chart, because an upgrade does not.
@@ -171,6 +173,31 @@ test("a webhook that cannot check permissions rejects only Runs in workspaces", 
   await expect.poll(inWorkspace, { timeout: 60_000, interval: 200 }).toBe("201");
 });
 
+/** Checks that an outage of the webhook gives no user more authority, and that a Stop still works. */
+async function expectNoBypass(team: Awaited<ReturnType<typeof createTeam>>): Promise<void> {
+  for (const requester of [{ username: "bo" }, { username: "cy", groups: ["release"] }])
+    await expect(team.act("cy", "Resume", { requester })).rejects.toThrow("spec.requester does not match");
+  const { metadata, status } = await team.act("bo", "Resume");
+  expect(status?.message).toContain("no verified user");
+  const requester = { username: "bo", groups: ["release"] };
+  await expect(team.as("cy").of(workflowActions).patch(metadata, { spec: { requester } })).rejects.toThrow(
+    "requester cannot be changed",
+  );
+  await expect(team.submit("forged", { [annotations.submitter]: "cy" })).rejects.toThrow("set by kruntimes");
+  await team.submit("anonymous");
+  expect((await team.untilJob("Failed", "anonymous")).status?.jobs?.job?.steps?.[0]?.reason).toBe("SubmitterUnknown");
+
+  expect((await team.act("cy", "Stop")).status?.phase).toBe("Succeeded");
+  await expect(team.act("bo", "Retry", otherServer)).rejects.toThrow("retry-inputs.kruntimes.io");
+  await team.act("bo", "Retry");
+  await team.untilJob("Suspended");
+  expect((await team.act("bo", "Resume", { requester })).status?.phase).toBe("Succeeded");
+
+  await expect(team.editAction("cy", "scheduled")).rejects.toThrow("scheduled-templates.kruntimes.io");
+  await expect(team.editCalledWorkflow("cy")).rejects.toThrow("scheduled-templates.kruntimes.io");
+  await team.editAction("ann", "scheduled");
+}
+
 test("without a webhook, Runs in workspaces are rejected under any failurePolicy, and the controller validates workflows", async () => {
   const admin = adminClient();
   await installPlatform({ webhook: { failurePolicy: "Ignore" } });
@@ -199,6 +226,7 @@ test("without a webhook, Runs in workspaces are rejected under any failurePolicy
   const { code, stderr } = await attempt("kubectl", ["create", "-f", "-"], { input: JSON.stringify(template) });
   expect([code, stderr.trim()]).toEqual([0, 'Warning: spec.jobs.build.steps[0].uses: there is no Action "checkout"']);
 
+  const team = await createTeam(n);
   try {
     await scale(0);
     let attempts = 0;
@@ -218,6 +246,7 @@ test("without a webhook, Runs in workspaces are rejected under any failurePolicy
     const change = (spec: object) => admin.of(workflowRuns).patch(taken.metadata, { spec });
     await expect(change({ jobs: { a: { needs: null } } })).rejects.toThrow("inline-jobs.kruntimes.io");
     await change({ ttlSecondsAfterFinished: 600 });
+    await expectNoBypass(team);
   } finally {
     await scale(2);
   }

@@ -2,6 +2,14 @@
 - apiGroups: [kruntimes.io]
   resources: [runs, runtimes, functions, persistentworkspaces, sessionsnapshots, workflowruns, workflows, actions]
   verbs: [get]
+# To find the schedules that use an Action or Workflow.
+- apiGroups: [kruntimes.io]
+  resources: [workflows]
+  verbs: [list]
+# To check the inputs of a Retry of an archived run.
+- apiGroups: [archive.kruntimes.io]
+  resources: [archivedworkflowruns/record]
+  verbs: [get]
 - apiGroups: [apps]
   resources: [controllerrevisions]
   verbs: [get]

@@ -55,9 +55,15 @@ webhooks:
 {{- $webhooks = append $webhooks (dict "name" (printf "%s.kruntimes.io" .) "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE")
   "resources" (list .) "matchConditions" (list $changed)) }}
 {{- end }}
+{{- /* Users who can create WorkflowRuns pass these checks anyway, so an outage of the webhook does not block them. */}}
+{{- $cannotRun := dict "name" "cannot-create-runs" "expression" "!authorizer.group('kruntimes.io').resource('workflowruns').namespace(request.namespace).check('create').allowed()" }}
 {{- $webhooks = concat $webhooks (list
   (dict "name" "schedules.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows")
     "matchConditions" (list $changed (dict "name" "has-triggers" "expression" "'on' in object.spec || 'true' in object.spec")))
+  (dict "name" "scheduled-templates.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows" "actions")
+    "matchConditions" (list $changed $cannotRun))
+  (dict "name" "retry-inputs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "workflowactions")
+    "matchConditions" (list (dict "name" "has-inputs" "expression" "has(object.spec.retry) && has(object.spec.retry.inputs)") $cannotRun))
   (dict "name" "inline-jobs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "UPDATE") "resources" (list "workflowruns")
     "matchConditions" (list (dict "name" "jobs-changed" "expression" "object.spec.?jobs != oldObject.spec.?jobs")))
   (dict "name" "workflows.kruntimes.io" "failurePolicy" "Ignore" "operations" (list "CREATE" "UPDATE")

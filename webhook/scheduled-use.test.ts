@@ -1,0 +1,50 @@
+import { expect, test } from "vitest";
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { Workflow } from "#api/kinds/workflow.ts";
+import type { Lookups } from "./lookups.ts";
+import { review } from "./review.ts";
+import { controller, lookups } from "./testing/objects.ts";
+
+const workflow = (name: string, job: JobSpec, on?: object): Workflow => ({
+  metadata: { name, uid: name },
+  spec: { jobs: { job }, ...(on && { on }) },
+});
+const using = (uses: string): JobSpec => ({ "runs-on": "bash", steps: [{ name: "step", uses }] });
+const stored = [
+  workflow("manual", using("lint")),
+  workflow("inner", using("deploy")),
+  workflow("middle", { uses: "inner" }),
+  workflow("nightly", { uses: "middle" }, { schedule: [{ cron: "0 0 * * *", suspend: true }] }),
+  workflow("cycle", { uses: "cycle" }, { schedule: [{ cron: "0 0 * * *" }] }),
+];
+const unavailable = () => Promise.reject(new Error("unavailable"));
+
+/** Returns one Workflow per page. */
+const workflowPage: Lookups["workflowPage"] = async (_, token = "0") => {
+  const next = Number(token) + 1;
+  return { items: stored.slice(next - 1, next), metadata: { continue: next < stored.length ? String(next) : "" } };
+};
+
+test.each<[string, "Action" | "Workflow", string, Partial<Lookups>, string]>([
+  ["an Action that a schedule uses indirectly", "Action", "deploy", {}, "forbidden"],
+  ["a Workflow that a schedule calls", "Workflow", "inner", {}, "forbidden"],
+  ["an Action that no schedule uses", "Action", "lint", {}, "admitted"],
+  ["an Action with the name of a called Workflow", "Action", "inner", {}, "admitted"],
+  ["a Workflow without its schedule", "Workflow", "nightly", {}, "admitted"],
+  ["with permission", "Action", "deploy", { mayStart: async () => ({ allowed: true }) }, "admitted"],
+  ["while the permission cannot be checked", "Action", "deploy", { mayStart: unavailable }, "undecided"],
+  ["while the Workflows cannot be listed", "Action", "lint", { workflowPage: unavailable }, "undecided"],
+])("writing %s", async (_, kind, name, given, verdict) => {
+  const build = (run: string) => {
+    const steps = [{ name: "step", run }];
+    return kind === "Action"
+      ? { metadata: { name, uid: name }, spec: { steps } }
+      : workflow(name, { "runs-on": "bash", steps });
+  };
+  const mayStart = async () => ({ allowed: false, why: "" }) as const;
+  const deps = { controller, lookups: lookups({ workflowPage, mayStart, ...given }) };
+  const request = { kind, namespace: "n", requester: { username: "author" }, object: build("new") };
+  expect((await review({ ...request, operation: "UPDATE", oldObject: build("old") }, deps)).kind).toBe(verdict);
+  // Deleting a template and creating it again has the same effect.
+  expect((await review({ ...request, operation: "CREATE" }, deps)).kind).toBe(verdict);
+});
