@@ -497,5 +497,5 @@ test.each([
   const { code, stdout } = await render("kruntimes", { webhook });
   expect(code).toBe(0);
   expect(stdout.includes("kind: MutatingWebhookConfiguration")).toBe(paths.length > 0);
-  expect(stdout.match(/(?<=path: )\/(submitter|trim)$/gm) ?? []).toEqual(paths);
+  expect([...new Set(stdout.match(/(?<=path: )\/(submitter|trim)$/gm))]).toEqual(paths);
 });

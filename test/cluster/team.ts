@@ -63,7 +63,7 @@ export async function createTeam(namespace: string) {
     submit: (name: string, annotations = {}) =>
       as("ann")
         .of(workflowRuns)
-        .create({ metadata: { ...named(name), annotations }, spec: { workflowRef } }),
+        .create({ metadata: { ...named(name), annotations }, spec: { workflowRef, inputs: { version: "1" } } }),
     untilJob: (phase: string, name = "ship") =>
       until(admin, workflowRuns, named(name), ({ status }) => status?.jobs?.job?.phase === phase),
     editAction: (user: User, name: string) =>

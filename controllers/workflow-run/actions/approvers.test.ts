@@ -1,10 +1,14 @@
 /** Tests gates with approvers, and the record of who acted. The objects have the identities that admission would record. */
+
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { unknownUser } from "#api/identity.ts";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
-import { maxActionHistory, type WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { maxActionHistory, maxInputAuthors, type WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { addToActionHistory } from "#machines/action-history.ts";
 import { ActionWorld, namespace } from "#test/support/action-world.ts";
+import { whyDenied } from "./gates.ts";
 
 let world: ActionWorld;
 beforeEach(async () => {
@@ -157,3 +161,22 @@ test.each([{}, { excludeSubmitter: false }, { users: ["${{ inputs.user }}"] }])(
     });
   },
 );
+
+test("the creation time of an approval decides whether it is late", () => {
+  const node = { name: "a/ask", job: "a", step: "ask", displayName: "ask", phase: "Suspended", type: "Gate" };
+  const work = { kind: "gate", approvers, outputs: new Map() } as const;
+  const waiting = { jobId: "a", index: 0, node, work, deadline: "2026-01-01T00:00:10.500000Z" };
+  const spec = { workflowRef: { name: "ci" }, action: "Resume", ...by("bo") };
+  const createdAt = (creationTimestamp: string) =>
+    whyDenied(waiting, { metadata: { name: "r", uid: "r", creationTimestamp }, spec }, ["ann"]);
+  expect(createdAt("2026-01-01T00:00:10Z")).toBeUndefined();
+  expect(createdAt("2026-01-01T00:00:11Z")).toContain("its deadline has passed");
+});
+
+test("no user is forgotten when too many users have changed inputs", () => {
+  const users = Array.from({ length: maxInputAuthors + 2 }, (_, index) => `user-${index}`);
+  const retries = users.map((user) => ({ name: "r", action: "Retry", at: "", attempt: 2, changedInputs: true, user }));
+  expect(retries.reduce(addToActionHistory, {})).toMatchObject({
+    inputsChangedBy: [...users.slice(0, maxInputAuthors), unknownUser],
+  });
+});

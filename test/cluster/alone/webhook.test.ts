@@ -184,12 +184,18 @@ async function expectNoBypass(team: Awaited<ReturnType<typeof createTeam>>): Pro
     "requester cannot be changed",
   );
   await expect(team.submit("forged", { [annotations.submitter]: "cy" })).rejects.toThrow("set by kruntimes");
-  await team.submit("anonymous");
+  const anonymous = await team.submit("anonymous");
+  await expect(team.as("ann").of(workflowRuns).patch(anonymous.metadata, { spec: otherServer.retry })).rejects.toThrow(
+    "inputs cannot be changed",
+  );
   expect((await team.untilJob("Failed", "anonymous")).status?.jobs?.job?.steps?.[0]?.reason).toBe("SubmitterUnknown");
 
   expect((await team.act("cy", "Stop")).status?.phase).toBe("Succeeded");
   await expect(team.act("bo", "Retry", otherServer)).rejects.toThrow("retry-inputs.kruntimes.io");
-  await team.act("bo", "Retry");
+  const retried = await team.act("ann", "Retry", { retry: { inputs: { version: "1" } } });
+  await expect(team.as("bo").of(workflowActions).patch(retried.metadata, { spec: otherServer })).rejects.toThrow(
+    "retry cannot be changed",
+  );
   await team.untilJob("Suspended");
   expect((await team.act("bo", "Resume", { requester })).status?.phase).toBe("Succeeded");
 
