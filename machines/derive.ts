@@ -66,8 +66,14 @@ export function noStepEnded(steps: readonly Pick<StepStatus, "phase" | "steps" |
   return steps.every((step) => (step.runName === undefined || !hasEnded(step.phase)) && noStepEnded(step.steps ?? []));
 }
 
-/** The failures of a job or step that result from a decision. */
-const interruptions: readonly (string | undefined)[] = ["GateStopped", "Cancelled", "ChildDeleted"] satisfies Reason[];
+/** The failures of a job or step that result from a decision, or from a missing approval. */
+const interruptions: readonly (string | undefined)[] = [
+  "GateStopped",
+  "ApprovalTimedOut",
+  "SubmitterUnknown",
+  "Cancelled",
+  "ChildDeleted",
+] satisfies Reason[];
 
 /** Whether a job or step, or any work in it, was rejected, stopped or replaced. No `retry` setting repeats such work. */
 export function wasInterrupted(work: Partial<Pick<JobStatus, "phase" | "reason" | "noRetry" | "steps">>): boolean {

@@ -6,6 +6,8 @@ import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { maxActionHistory, maxInputAuthors, type WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { createWorkflowSchedule } from "#controllers/workflow-schedule/controller.ts";
+import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
 import { addToActionHistory } from "#machines/action-history.ts";
 import { ActionWorld, namespace } from "#test/support/action-world.ts";
 import { whyDenied } from "./gates.ts";
@@ -55,10 +57,12 @@ test("other users, the submitter, a claimed name and spec.suspend do not open th
   expect((await world.status("ci")).actionHistory).toBeUndefined();
 });
 
-test("the gate fails at its deadline, although its outputs have defaults", async () => {
-  await submit({ jobs: { deploy: gate({ approvers, duration: "10s", outputs: { ok: { default: "yes" } } }) } });
+test("the gate fails at its deadline, although its outputs have defaults and its job has retries", async () => {
+  const deploy = gate({ approvers, duration: "10s", outputs: { ok: { default: "yes" } } });
+  await submit({ jobs: { deploy: { ...deploy, retry: { attempts: 3 } } } });
   await world.plane.elapse(11_000);
   expect(await gateOf()).toMatchObject({ phase: "Failed", reason: "ApprovalTimedOut" });
+  expect((await world.status("ci")).phase).toBe("Failed");
 });
 
 test("a selector opens all of its gates or none, and a plain Resume does what the user may do", async () => {
@@ -88,9 +92,9 @@ test("a gate that cannot tell whom to exclude fails instead of waiting", async (
 });
 
 /** Submits a run whose called Workflow has the gate. */
-async function submitCaller(): Promise<void> {
+async function submitCaller(more: Record<string, JobSpec> = {}): Promise<void> {
   const inputs = { version: { default: "1" } };
-  const templates = { inner: { deploy: gate({ approvers }) }, outer: { call: { uses: "inner" } } };
+  const templates = { inner: { deploy: gate({ approvers }) }, outer: { call: { uses: "inner" }, ...more } };
   for (const [name, jobs] of Object.entries(templates))
     await world.plane.create(workflows, { metadata: { name, namespace }, spec: { inputs, jobs } });
   await submit({ workflowRef: { name: "outer" } });
@@ -118,6 +122,27 @@ test("a called Workflow excludes the submitter and everyone who has changed an i
   for (const user of ["ann", "bo", "cy"])
     expect(await world.ask(called, "Resume", by(user, "release"))).toMatchObject(denied("or changed its inputs"));
   expect(await world.ask(called, "Resume", by("di", "release"))).toMatchObject({ phase: "Succeeded" });
+});
+
+test("an approver cannot reuse an approval for other inputs", async () => {
+  const steps = [{ name: "go", run: "echo ${{ inputs.version }}" }];
+  await submitCaller({ ship: { "runs-on": "bash", needs: ["call"], steps } });
+  await world.ask(await calledRun(), "Resume", by("bo"));
+  await world.plane.elapse(1000);
+  await world.finish("ci", "ship", "go", "Failed");
+  await world.plane.elapse(1000);
+  await world.ask("ci", "Retry", { ...by("bo"), retry: { nodeFieldSelector: "job=ship", inputs: { version: "2" } } });
+  expect(await world.ask(await calledRun(), "Resume", by("bo"))).toMatchObject(denied("changed its inputs"));
+});
+
+test("the gate of a scheduled run can be approved", async () => {
+  await world.plane.start((...deps) => [createWorkflowTemplate(...deps), createWorkflowSchedule(...deps)]);
+  const spec = { on: { schedule: [{ cron: "* * * * *" }] }, jobs: { deploy: gate({ approvers }) } };
+  await world.plane.create(workflows, { metadata: { name: "nightly", namespace }, spec });
+  await world.plane.settle();
+  await world.plane.elapse(61_000);
+  const [run] = (await world.plane.client.of(workflowRuns).list({})).items;
+  expect(await world.ask(run?.metadata.name ?? "", "Resume", by("ann"))).toMatchObject({ phase: "Succeeded" });
 });
 
 test("changing an input without a verified identity does not avoid the exclusion", async () => {
