@@ -33,7 +33,7 @@ export async function checkArchiveApi(kubectl: Kubectl, archive: Archive, namesp
   expect(await uids("-l", "team notin (a)")).toEqual([newer, first]);
   expect(await uids("--field-selector=since=2026-01-02,until=2026-01-04,inputs.size=2")).toEqual([older]);
   expect(await uids("-A", `--field-selector=metadata.namespace=${namespace}`)).toEqual([newer, older, first]);
-  expect(await uids("--field-selector=metadata.namespace=kube-system")).toBeNull();
+  expect(await run("get", "--field-selector=metadata.namespace=kube-system", "-o", "name")).toBe("");
   // The API server loads the schemas of an aggregated API in the background.
   await expect
     .poll(() => kubectl(["explain", "archivedworkflowruns.status.phase"]), { timeout: 120_000, interval: 1000 })

@@ -40,6 +40,7 @@ test.runIf(ownCluster)(
     const run = { name: "release", namespace };
     await client.of(workflowRuns).create({ metadata: run, spec: { jobs: { build: { "runs-on": "bash", steps } } } });
     await untilGone(client, workflowRuns, run, polling.timeout);
+    await expect.poll(() => kubectl(["explain", "archivedworkflowruns.status"]), polling).toContain("restoredFrom");
 
     const doctor = async () => (await krtHere(inject("kubeconfig"), ["doctor", "-n", namespace])).out;
     const agentLog = () => kubectl(["logs", "-l", labels.runtime, "-c", "runtimed", "--tail=-1", "-n", namespace]);
