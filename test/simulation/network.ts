@@ -23,6 +23,8 @@ export class Network {
   readonly #cuts = new Map<string, Cut>();
   /** The senders of writes that the API server commits late, by object name and commit time. */
   readonly #late = new Map<string, string>();
+  /** The deletions that processes have requested, by object name and commit time. */
+  readonly #deletions = new Set<string>();
   readonly #dead = new Set<string>();
   readonly #statusWrites = new Set<string>();
   /** The permissions that each kind of process has used, such as `controllers patch runs.kruntimes.io/status`. */
@@ -37,6 +39,8 @@ export class Network {
       const fault = faults.onRequest(request);
       if (fault?.kind === "delay")
         this.#late.set(`${request.name} ${clock.monotonic() + fault.ms}`, request.user?.username ?? "");
+      if (request.verb === "delete" && request.user !== undefined)
+        this.#deletions.add(`${request.name} ${clock.monotonic() + (fault?.kind === "delay" ? fault.ms : 0)}`);
       return fault;
     };
     api.faults.onWatchEvent = (watch, event) => this.#onWatchEvent(watch, event.type);
@@ -55,6 +59,11 @@ export class Network {
   /** Reports whether the write that is being committed to the object was sent by a process that has since died. */
   isPosthumous(name: string): boolean {
     return this.#dead.has(this.#late.get(`${name} ${this.#clock.monotonic()}`) ?? "");
+  }
+
+  /** Whether the deletion that is being committed was sent by a process, and not by a user. */
+  isDeleting(name: string): boolean {
+    return this.#deletions.has(`${name} ${this.#clock.monotonic()}`);
   }
 
   /** Whether a process of this kind has sent a status write that is based on this version of the object. */

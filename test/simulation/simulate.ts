@@ -7,6 +7,7 @@ import { useArchive } from "./people/archive.ts";
 import { BatchWorkload } from "./people/batches.ts";
 import { FunctionWorkload } from "./people/functions.ts";
 import { Operations } from "./people/operations.ts";
+import { useSchedules } from "./people/schedules.ts";
 import { Workload } from "./people/workload.ts";
 import { actionRules } from "./rules/actions.ts";
 import { withArchiveRules } from "./rules/archive.ts";
@@ -21,6 +22,7 @@ import { functionRules, unsettledFunctions } from "./rules/functions.ts";
 import { historyRules } from "./rules/history.ts";
 import { phaseRules } from "./rules/phases.ts";
 import type { Rule } from "./rules/rule.ts";
+import { ScheduleRules } from "./rules/schedules.ts";
 import { shutdownRules } from "./rules/shutdown.ts";
 import { workflowRules } from "./rules/workflows.ts";
 import { workspaceRules } from "./rules/workspaces.ts";
@@ -81,6 +83,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   const node = new SimNode(world, defect);
   const seen = new Map<string, number>();
   const hasPlainRuns = !options.functions && !options.batches;
+  const schedules = new ScheduleRules(world, world.report);
   const rules = [
     phaseRules(world.report),
     historyRules(world, world.report),
@@ -95,6 +98,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     concurrencyRules(world, world.report),
     actionRules(world, world.report),
     shutdownRules(world.report),
+    schedules,
     counter(seen),
   ];
   world.addRules(...(archive ? withArchiveRules(archive, world.report, rules, () => world.clock.now()) : rules));
@@ -112,6 +116,8 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   disturbances.start();
   await workload.begin(options.autoscaling ?? false);
   operations.begin();
+  // No deliberate bug concerns schedules, which make a world several minutes longer.
+  if (hasPlainRuns && options.defect === undefined) await useSchedules(world, "large");
   if (archive) useArchive(world, archive);
   await runUntil(world, (options.seconds ?? defaultSeconds) * 1000);
   if (world.violations.length === 0) {
@@ -126,7 +132,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
         ? unsettledBatches(world, (claim) => node.storeOf(system.metadata.uid, claim))
         : options.functions
           ? unsettledFunctions(world)
-          : unsettled(world, [...node.pods.values()]),
+          : [...schedules.unsettled(), ...(await unsettled(world, [...node.pods.values()]))],
     );
   }
   // End all processes, so that the trace is final.

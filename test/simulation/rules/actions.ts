@@ -1,6 +1,7 @@
 import { jsonEqual } from "#api/json.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { annotations } from "#api/labels.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
@@ -158,7 +159,8 @@ function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | und
     (hasEnded(status.phase) &&
       ((status.reason === "TimedOut" && hasSuccessor(world, metadata.uid, old)) ||
         [status, ...Object.values(status.jobs ?? {})].some(({ message }) => /superseded by /.test(message ?? ""))));
-  const mayEndUnprompted = metadata.ownerReferences !== undefined || isSuperseded;
+  const isReplaced = shutdown === "Stop" && metadata.annotations?.[annotations.replaced] !== undefined;
+  const mayEndUnprompted = metadata.ownerReferences !== undefined || isSuperseded || isReplaced;
   if (
     shutdown !== undefined &&
     !mayEndUnprompted &&
