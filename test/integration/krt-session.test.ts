@@ -168,7 +168,10 @@ test("a copy follows a link that you name, but a directory from a session cannot
   expect(await contents()).toEqual(["old\n", "new\n"]);
   expect(await krt(["cp", "links:latest", `${directory}/l/a`])).toMatchObject({ code: 0 });
   expect(await contents()).toEqual(["new\n", "new\n"]);
-  expect((await stat(`${directory}/kept`)).mode & 0o100).toBe(0o100);
+  // Only a new file gets the executable bit of the link's target.
+  expect((await stat(`${directory}/kept`)).mode & 0o100).toBe(0);
+  expect(await krt(["cp", "links:latest", `${directory}/l/c`])).toMatchObject({ code: 0 });
+  expect((await stat(`${directory}/l/c`)).mode & 0o100).toBe(0o100);
 });
 
 test("Ctrl-C while a session waits for its Pod leaves none behind, and a task is not closed", async () => {
