@@ -3,6 +3,7 @@ import { availableParallelism } from "node:os";
 import { Command } from "commander";
 import { explainFailure } from "#test/simulation/failure.ts";
 import { type FaultKind, faultKinds } from "#test/simulation/faults.ts";
+import { describeCoverage } from "#test/simulation/guarantees/checks.ts";
 import { defaultSeconds, simulate } from "#test/simulation/simulate.ts";
 import { compareFile, compareWorkflows } from "#test/workflows/compare-seeds.ts";
 import { namesOf, wholeNumber } from "./options.ts";
@@ -83,6 +84,7 @@ const begun = performance.now();
 const failures: SeedResult[] = [];
 const faults = new Map<string, number>();
 const seen = new Map<string, number>();
+const applied = new Map<string, number>();
 let done = 0;
 let lasted = 0;
 let lastReportAt = begun;
@@ -93,6 +95,7 @@ async function take(outcome: SeedResult): Promise<void> {
   lasted += outcome.lasted;
   for (const [kind, times] of outcome.faults) faults.set(kind, (faults.get(kind) ?? 0) + times);
   for (const [what, times] of outcome.seen) seen.set(what, (seen.get(what) ?? 0) + times);
+  for (const [check, times] of outcome.applied) applied.set(check, (applied.get(check) ?? 0) + times);
   if (violations.length === 0) ledger.add(seed);
   else {
     failures.push(outcome);
@@ -127,6 +130,7 @@ const list = (counts: ReadonlyMap<string, number>) =>
     .map(([name, times]) => `  ${name}: ${times}`)
     .join("\n");
 console.log(`faults:\n${list(faults)}`);
+console.log(["guarantees, and how often each check applied:", ...describeCoverage(applied)].join("\n  "));
 if (options.seen) console.log(`seen:\n${list(seen)}`);
 const ms = performance.now() - begun;
 console.log(

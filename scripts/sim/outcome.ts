@@ -1,12 +1,13 @@
 import type { SimulationResult } from "#test/simulation/simulate.ts";
 
 /** The result of a finished world. It omits the trace, which is too large to pass between threads. */
-export type SeedResult = Pick<SimulationResult, "seed" | "violations" | "faults" | "seen" | "lasted">;
+export type SeedResult = Pick<SimulationResult, "seed" | "violations" | "faults" | "seen" | "applied" | "lasted">;
 
-export const outcomeOf = ({ seed, violations, faults, seen, lasted }: SimulationResult): SeedResult => ({
+export const outcomeOf = ({ seed, violations, faults, seen, applied, lasted }: SimulationResult): SeedResult => ({
   seed,
   violations,
   faults,
   seen,
+  applied,
   lasted,
 });

@@ -31,7 +31,7 @@ const defects: Record<string, Planted> = {
   "an agent that does not ask when its executor was started": {
     defect: ageOfExecutorIgnored,
     rule: "no attempt number starts twice",
-    world: 28,
+    world: 1,
   },
   "an agent that takes every end for a good one": {
     defect: exitCodesIgnored,

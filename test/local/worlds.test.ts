@@ -1,4 +1,4 @@
 /** More worlds than `npm test` has time for. */
 import { testWorlds } from "../simulation/worlds.ts";
 
-testWorlds(1, 50, { isWhole: true });
+testWorlds(1, 20, { isWhole: true });

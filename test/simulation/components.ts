@@ -1,4 +1,4 @@
-import { type ControllerSettings, createControllers } from "#controllers/index.ts";
+import { type ControllerSettings, type Controllers, createControllers } from "#controllers/index.ts";
 import { createScheduler } from "#controllers/scheduler/index.ts";
 import { defaultPlugins } from "#controllers/scheduler/plugins.ts";
 import { createClient } from "#kube/client.ts";
@@ -35,6 +35,7 @@ export class Components {
   readonly #node: SimNode;
   readonly #clusterUid: string;
   readonly #defect: Defect;
+  #controllers: Controllers | undefined;
   readonly #living = new Map<ComponentName, Life>();
 
   constructor(world: World, node: SimNode, clusterUid: string, defect: Defect) {
@@ -63,6 +64,15 @@ export class Components {
     for (const name of componentNames) this.start(name);
   }
 
+  /** Makes the controllers reconcile every object. */
+  resync(): void {
+    this.#controllers?.resync();
+  }
+
+  stopControllers(): void {
+    void this.#controllers?.stop();
+  }
+
   async #begin(name: ComponentName, life: Life): Promise<void> {
     const world = this.#world;
     const line = world.network.connect(life);
@@ -82,11 +92,15 @@ export class Components {
           workflow: { workspaceTtlSeconds },
           actions: { ttlSeconds: actionTtlSeconds },
           archive: { clusterRetentionSeconds },
+          // A periodic resync would hide a missing timer.
+          resyncMs: 0,
         };
-        return createControllers(
-          { ...deps, ...(world.archive && { archive: world.archive.connect(life) }) },
+        const onPass = (controller: string) => world.notifyRules((rule) => rule.reconciled?.(controller));
+        this.#controllers = createControllers(
+          { ...deps, onPass, ...(world.archive && { archive: world.archive.connect(life) }) },
           settings,
-        ).start(signal);
+        );
+        return this.#controllers.start(signal);
       }
       case "replicaSets":
         return createReplicaSetController(deps).start(signal);

@@ -4,9 +4,12 @@ import { defaultPlugins } from "#controllers/scheduler/plugins.ts";
 import type { Files } from "#files/port.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import type { ExecutorClient } from "#runtime/executor-client.ts";
+import type { FaultKind } from "./faults.ts";
 
 /** A deliberate bug, which proves that the rules would detect it. */
 export interface Defect {
+  /** The faults that reveal the bug. They become frequent, and all other faults are disabled. */
+  readonly faults?: readonly FaultKind[];
   readonly plugins?: Plugins;
   /** Wraps each agent's executor client. */
   readonly executor?: (executor: ExecutorClient) => ExecutorClient;
@@ -25,6 +28,7 @@ export const noCapacityFilter: Defect = {
 
 /** An agent that ignores executor restarts, and assumes that an unlisted attempt was never started. */
 export const ageOfExecutorIgnored: Defect = {
+  faults: ["agentCrash", "executorCrash"],
   executor: (executor) => ({
     ...executor,
     health: async (signal) => ({ ...(await executor.health(signal)), bootTime: 0 }),
@@ -51,6 +55,7 @@ export const exitCodesIgnored: Defect = {
 
 /** An agent that removes workspaces that are still needed when it starts. */
 export const workspacesRemovedAtStart: Defect = {
+  faults: ["agentCrash"],
   files: (files) => {
     let tidied: Promise<void> | undefined;
     return new Proxy(files, {
@@ -69,6 +74,7 @@ export const workspacesRemovedAtStart: Defect = {
 
 /** Controllers whose writes to recover Runs from lost Pods are silently dropped. */
 export const recoveryIsLost: Defect = {
+  faults: ["podLoss"],
   controllers: (transport) => ({
     ...transport,
     request: <T>(request: ApiRequest) =>

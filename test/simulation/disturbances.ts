@@ -1,3 +1,4 @@
+import { runs } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { meanBetweenMs, type TimedFault } from "./faults.ts";
@@ -101,13 +102,17 @@ export class Disturbances {
     return true;
   }
 
-  /** Deletes a Pod, either gracefully or immediately, as when its node is lost. */
+  /** Deletes a Pod, either gracefully or immediately, as when its node is lost. Prefers a Pod on which a job is running. */
   #losePod(): boolean {
     const { faults, user, trace } = this.#world;
     const dice = faults.dice("podLoss");
     const all = this.#world.objects(pods);
     if (all.length === 0) return false;
-    const pod = dice.pick(all);
+    const steps = this.#world
+      .objects(runs)
+      .filter(({ metadata, status }) => metadata.ownerReferences && status?.phase === "Running");
+    const busy = all.filter(({ metadata }) => steps.some(({ status }) => status?.assignedPodUID === metadata.uid));
+    const pod = dice.pick(busy.length > 0 && dice.chance(0.6) ? busy : all);
     const atOnce = dice.chance(0.6);
     trace.add(`${pod.metadata.name} is deleted${atOnce ? " at once" : ""}`);
     const ref = { name: pod.metadata.name, namespace };

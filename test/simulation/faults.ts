@@ -31,6 +31,9 @@ export const faultKinds = [
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
+/** The faults that can delay a controller. The other faults affect only Pods, stores and clocks. */
+export const controlPlaneFaults = faultKinds.slice(0, faultKinds.indexOf("controllersCrash") + 1);
+
 /** Chance of each fault for one request or one watch event, in a world where it is common. */
 const perRequest = {
   conflict: 0.03,
@@ -84,8 +87,17 @@ export class Faults {
     }
   }
 
+  /** Makes these faults very frequent, and disables all others. */
+  focusOn(kinds: readonly FaultKind[]): void {
+    for (const kind of faultKinds) this.#intensity.set(kind, kinds.includes(kind) ? 3 : 0);
+  }
+
   get active(): boolean {
     return this.#active;
+  }
+
+  get hasDisturbedControlPlane(): boolean {
+    return controlPlaneFaults.some((kind) => this.counts.has(kind));
   }
 
   /** Stops all faults. Silent watches stay silent, because their readers were never notified. */
@@ -93,7 +105,7 @@ export class Faults {
     this.#active = false;
   }
 
-  /** Returns a value from 0 (absent in this seed) to 1. */
+  /** Returns 0 if the fault is absent in this seed, and 1 if it is common. */
   intensity(kind: FaultKind): number {
     return this.#intensity.get(kind) ?? 0;
   }

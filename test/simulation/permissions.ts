@@ -62,7 +62,6 @@ const components: Record<string, Component> = {
         ]),
       ),
       "get namespaces": "the identity of the cluster (main.ts)",
-      "update actions.kruntimes.io/status": "nobody in the simulation makes an Action",
       "update runtimes.kruntimes.io/finalizers": "admission: to be named as an owner that blocks",
       "update workflowruns.kruntimes.io/finalizers": "the same",
     },

@@ -92,11 +92,12 @@ export class SimPod implements PodFacts {
   #program(request: ExecuteRequest): SimulatedProgram {
     const run = this.#world.runOf(request.runUid);
     const worker = this.#workerScripts.get(request.args[1]);
-    if (worker !== undefined) return itemWorker(request, worker, run?.spec.mode?.task?.chunk?.timeSliceMs ?? 1);
     const script = readScript(run?.spec.source?.inline ?? "", request.env, request);
     this.#world.trace.add(`${this.name} starts ${executionKey(request)} of ${request.platformEnv?.KRUNTIME_RUN_NAME}`);
     this.#world.notifyRules((rule) => rule.start?.({ pod: this, request, script }));
-    return script.program;
+    return worker === undefined
+      ? script.program
+      : itemWorker(request, worker, run?.spec.mode?.task?.chunk?.timeSliceMs ?? 1);
   }
 
   /** Drops requests and responses. The executor may also die at this point. */

@@ -1,8 +1,18 @@
+import { workflowRuns } from "#api/resources.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { Components } from "./components.ts";
 import type { Defect } from "./defects.ts";
 import { Disturbances } from "./disturbances.ts";
-import type { FaultKind } from "./faults.ts";
+import { controlPlaneFaults, type FaultKind } from "./faults.ts";
+import { cleanupMs, cleanupRules, hasPausedCleanup } from "./guarantees/cleanup.ts";
+import { concurrencyRules } from "./guarantees/concurrency.ts";
+import { decisionRules } from "./guarantees/decisions.ts";
+import { discardedAttemptRules } from "./guarantees/discarded.ts";
+import { idlenessRule } from "./guarantees/idleness.ts";
+import { progressProblem } from "./guarantees/progress.ts";
+import { resultRules } from "./guarantees/results.ts";
+import { retryRules } from "./guarantees/retries.ts";
+import { timeoutRules } from "./guarantees/timeouts.ts";
 import { useArchive } from "./people/archive.ts";
 import { BatchWorkload } from "./people/batches.ts";
 import { FunctionWorkload } from "./people/functions.ts";
@@ -16,7 +26,6 @@ import { attemptRules } from "./rules/attempts.ts";
 import { autoscalingRules } from "./rules/autoscaling.ts";
 import { batchRules, unsettledBatches } from "./rules/batches.ts";
 import { capacityRules } from "./rules/capacity.ts";
-import { concurrencyRules } from "./rules/concurrency.ts";
 import { unsettled } from "./rules/convergence.ts";
 import { functionRules, unsettledFunctions } from "./rules/functions.ts";
 import { historyRules } from "./rules/history.ts";
@@ -62,6 +71,8 @@ export interface SimulationResult {
   readonly lasted: number;
   /** How often kruntimes objects were written with each phase and reason, such as `Run Failed ExitNonZero`. */
   readonly seen: ReadonlyMap<string, number>;
+  /** How often each check of a guarantee applied. */
+  readonly applied: ReadonlyMap<string, number>;
   /** The API permissions that the processes used. */
   readonly asked: ReadonlySet<string>;
 }
@@ -79,26 +90,38 @@ const maxTimersAtOnce = 20_000;
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const { seed, without = new Set(), deeds = Number.POSITIVE_INFINITY, defect = {} } = options;
   const archive = options.archive ? new SimArchive() : undefined;
-  const world = new World(seed, without, archive);
+  const hasPlainRuns = !options.functions && !options.batches;
+  // In every third world, nothing delays the controllers, so their timeouts have to be punctual.
+  const spared = hasPlainRuns && seed % 3 === 0 ? controlPlaneFaults : [];
+  const world = new World(seed, new Set([...without, ...spared]), archive);
+  if (defect.faults !== undefined) world.faults.focusOn(defect.faults);
   const node = new SimNode(world, defect);
   const seen = new Map<string, number>();
-  const hasPlainRuns = !options.functions && !options.batches;
   const schedules = new ScheduleRules(world, world.report);
+  const idleness = idlenessRule(world, () => components.stopControllers());
   const rules = [
-    phaseRules(world.report),
+    phaseRules(world, world.report),
     historyRules(world, world.report),
     autoscalingRules(world, world.report),
     // The rules for attempts and capacity assume that a Run is one program that ends.
-    ...(!hasPlainRuns
-      ? [options.functions ? functionRules(world, world.report) : batchRules(world.report)]
-      : [attemptRules(world, world.report, () => node.pods.values()), capacityRules(world, world.report)]),
+    ...(hasPlainRuns
+      ? [attemptRules(world, world.report, () => node.pods.values()), capacityRules(world, world.report)]
+      : []),
+    options.functions ? functionRules(world, world.report) : batchRules(world.report),
     workspaceRules(world, world.report),
     artifactRules(world, world.report),
     workflowRules(world, world.report),
-    concurrencyRules(world, world.report),
     actionRules(world, world.report),
     shutdownRules(world.report),
     schedules,
+    idleness,
+    resultRules(world),
+    timeoutRules(world),
+    cleanupRules(world),
+    retryRules(world),
+    discardedAttemptRules(world),
+    decisionRules(world),
+    concurrencyRules(world, () => node.pods.values()),
     counter(seen),
   ];
   world.addRules(...(archive ? withArchiveRules(archive, world.report, rules, () => world.clock.now()) : rules));
@@ -126,6 +149,8 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     disturbances.repair();
     components.startAll();
     await workload.end();
+    // Users resume such a run only after its time for cleanup would have expired.
+    if (hasPausedCleanup(world)) await runUntil(world, world.clock.monotonic() + cleanupMs);
     await operations.end();
     await settle(world, async () =>
       options.batches
@@ -133,6 +158,12 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
         : options.functions
           ? unsettledFunctions(world)
           : [...schedules.unsettled(), ...(await unsettled(world, [...node.pods.values()]))],
+    );
+  }
+  if (world.violations.length === 0) {
+    await idleness.checkSettled(
+      (ms) => runUntil(world, world.clock.monotonic() + ms),
+      () => components.resync(),
     );
   }
   // End all processes, so that the trace is final.
@@ -146,6 +177,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     deeds: Math.max(workload.done, operations.done),
     lasted: world.clock.monotonic(),
     seen,
+    applied: world.applied,
     asked: world.network.asked,
   };
 }
@@ -172,11 +204,20 @@ export async function runUntil(world: World, until: number): Promise<void> {
 
 /** Runs until everything has settled. Anything that does not settle in time is a violation. */
 async function settle(world: World, findProblems: () => Promise<string[]>): Promise<void> {
-  const limit = world.clock.monotonic() + calmMs;
-  for (;;) {
+  const latest = world.clock.monotonic() + 10 * calmMs;
+  let limit = world.clock.monotonic() + calmMs;
+  // Long steps with retries can take more time than that.
+  world.addRules({
+    start() {
+      limit = Math.min(latest, world.clock.monotonic() + calmMs);
+    },
+  });
+  while (world.violations.length === 0) {
     const problems = await findProblems();
-    if (problems.length === 0 || world.violations.length > 0) return;
-    if (world.clock.monotonic() >= limit) {
+    const ofRuns = world.objects(workflowRuns).map((flow) => progressProblem(world, flow));
+    if ((problems.length === 0 && !ofRuns.some(Boolean)) || world.clock.monotonic() >= limit) {
+      for (const problem of ofRuns)
+        world.check("a run ends, or names something that can still happen", !problem, problem ?? "", "");
       for (const problem of problems) world.report("everything settles once nothing goes wrong", problem, "");
       return;
     }

@@ -20,6 +20,7 @@ import { localAdmission } from "#local/admission.ts";
 import { controllerUser, systemUser } from "#local/identities.ts";
 import { Dice } from "./dice.ts";
 import { type FaultKind, Faults } from "./faults.ts";
+import type { GuaranteeCheck } from "./guarantees/checks.ts";
 import { Life } from "./life.ts";
 import { Network } from "./network.ts";
 import { observedStorage } from "./observed-storage.ts";
@@ -75,12 +76,17 @@ export class World {
   /** A user whose connection never fails. */
   readonly user: Client;
   readonly violations: Violation[] = [];
+  /** How often each check of a guarantee has applied. */
+  readonly applied = new Map<string, number>();
+  /** The names of the Runs that a user has cancelled. */
+  readonly cancelledByUser = new Set<string>();
   readonly lives = new Set<Life>();
   readonly #rules: Rule[] = [];
   readonly #births = new Map<string, number>();
   readonly #arms = new Map<Life, Arm>();
   #questions = { moment: 0, count: 0 };
   readonly #skews = new Map<string, number>();
+  readonly #lastVersions = new Map<string, unknown>();
   readonly #runs = new Map<string, Run>();
 
   constructor(seed: number, without: ReadonlySet<FaultKind>, archive?: SimArchive) {
@@ -112,13 +118,24 @@ export class World {
     this.trace.add(`VIOLATION ${rule}: ${subject}: ${details}`);
   };
 
+  /** Counts a situation in which a guarantee applies, and reports a violation if the guarantee does not hold. */
+  check(rule: GuaranteeCheck, holds: boolean, subject: string, details: string): void {
+    this.applied.set(rule, (this.applied.get(rule) ?? 0) + 1);
+    if (!holds) this.report(rule, subject, details);
+  }
+
   addRules(...rules: readonly Rule[]): void {
     this.#rules.push(...rules);
   }
 
   /** Calls a hook of every rule. */
   notifyRules(hook: (rule: Rule) => void): void {
-    for (const rule of this.#rules) hook(rule);
+    try {
+      for (const rule of this.#rules) hook(rule);
+    } catch (error) {
+      // The caller would treat the error as one more injected fault, and the rule would check nothing.
+      this.report("no rule throws", "the simulation", error instanceof Error ? `${error.stack}` : String(error));
+    }
   }
 
   /** Returns all current objects of a kind. */
@@ -128,6 +145,11 @@ export class World {
 
   object<T extends KubeObject>(kind: ResourceType<T>, name: string): T | undefined {
     return this.storage.get({ resource: resourceOf(kind), namespace, name }) as unknown as T | undefined;
+  }
+
+  /** Returns the last version of an object, even after it was deleted. */
+  lastVersion<T extends KubeObject>(kind: ResourceType<T>, name: string): T | undefined {
+    return this.#lastVersions.get(`${resourceOf(kind)}/${name}`) as T | undefined;
   }
 
   /** Starts a process on a machine. Processes on one machine share its clock, including any skew. */
@@ -221,6 +243,7 @@ export class World {
 
   #changed(change: Change): void {
     if (change.resource === runsResource) this.#runs.set(change.object.metadata.uid, change.object as unknown as Run);
+    this.#lastVersions.set(`${change.resource}/${change.object.metadata.name}`, change.object);
     this.trace.add(describeChange(change));
     this.notifyRules((rule) => rule.change?.(change));
   }

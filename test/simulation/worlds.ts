@@ -5,6 +5,7 @@
 import { expect, test } from "vitest";
 import { explainFailure } from "./failure.ts";
 import { faultKinds } from "./faults.ts";
+import { guaranteeChecks } from "./guarantees/checks.ts";
 import { permissionMismatches } from "./permissions.ts";
 import { simulate } from "./simulate.ts";
 
@@ -55,6 +56,9 @@ const events = [
   "WorkflowRun Suspended",
 ];
 
+/** Any change to the code alters what happens in a world, so a rare event may need this many further worlds. */
+const maxExtraWorlds = 80;
+
 /**
  * @param from the first seed
  * @param isWhole whether there are enough worlds that every possible event must occur
@@ -62,23 +66,40 @@ const events = [
 export function testWorlds(from: number, count: number, { isWhole }: { readonly isWhole: boolean }): void {
   const seen = new Set<string>();
   const faults = new Set<string>();
+  const applied = new Set<string>();
   const asked = new Set<string>();
 
-  test.each(Array.from({ length: count }, (_, index) => from + index))("world %i satisfies all rules", async (seed) => {
+  async function checkWorld(seed: number): Promise<void> {
     const result = await simulate({ seed });
     for (const what of result.seen.keys()) seen.add(what);
     for (const kind of result.faults.keys()) faults.add(kind);
+    for (const check of result.applied.keys()) applied.add(check);
     for (const permission of result.asked) asked.add(permission);
     if (result.violations.length > 0) expect.fail(await explainFailure(result, { seed }));
-  });
+  }
+
+  test.each(Array.from({ length: count }, (_, index) => from + index))("world %i satisfies all rules", checkWorld);
 
   if (!isWhole) return;
-  test("every possible fault occurs in these worlds", () => {
-    expect(faultKinds.filter((kind) => !faults.has(kind))).toEqual([]);
-    expect(events.filter((event) => !seen.has(event))).toEqual([]);
-  });
+  let next = from + count;
 
-  test("in these worlds, each component uses all of its permissions and needs no others", () => {
-    expect(permissionMismatches(asked)).toEqual([]);
-  });
+  function testCoverage(title: string, findMissing: () => string[]): void {
+    test(title, { timeout: 1_200_000 }, async () => {
+      while (findMissing().length > 0 && next < from + count + maxExtraWorlds) await checkWorld(next++);
+      expect(findMissing()).toEqual([]);
+    });
+  }
+
+  testCoverage("every possible fault occurs in these worlds", () => [
+    ...faultKinds.filter((kind) => !faults.has(kind)),
+    ...events.filter((event) => !seen.has(event)),
+  ]);
+
+  testCoverage("every check of a guarantee applies in these worlds", () =>
+    Object.keys(guaranteeChecks).filter((check) => !applied.has(check)),
+  );
+
+  testCoverage("in these worlds, each component uses all of its permissions and needs no others", () =>
+    permissionMismatches(asked),
+  );
 }

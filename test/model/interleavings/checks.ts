@@ -1,6 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { runs, workflowActions } from "#api/resources.ts";
 import type { Change } from "#apiserver/index.ts";
+import { resultRules } from "#test/simulation/guarantees/results.ts";
 import { actionRules } from "#test/simulation/rules/actions.ts";
 import { phaseRules } from "#test/simulation/rules/phases.ts";
 import type { Report } from "#test/simulation/rules/rule.ts";
@@ -44,8 +45,11 @@ export function checkWrites(before: Objects, writes: readonly Write[]): Violatio
     clock: { now: () => now },
     objects: (kind) => all(objects, kind),
     object: (kind, name) => named(all(objects, kind), name),
+    lastVersion: (kind, name) => named(all(objects, kind), name),
+    check: (rule, holds, subject, details) => (holds ? undefined : report(rule, subject, details)),
   } as World;
-  const [workflows, actions, phases] = [workflowRules(world, report), actionRules(world, report), phaseRules(report)];
+  const [workflows, actions] = [workflowRules(world, report), actionRules(world, report)];
+  const rules = [workflows, actions, phaseRules(world, report), resultRules(world)];
   // The rules remember earlier writes, but a state has many pasts. Show them the existing objects instead.
   for (const object of writes.some(dependsOnOthers) ? before : []) {
     workflows.change?.(changeOf({ verb: "update", object }, object));
@@ -56,7 +60,7 @@ export function checkWrites(before: Objects, writes: readonly Write[]): Violatio
     const earlier = objects;
     objects = applyWrite(earlier, write);
     const change = changeOf(write, named(earlier, write.object.metadata.name));
-    for (const rule of [workflows, actions, phases]) rule.change?.(change);
+    for (const rule of rules) rule.change?.(change);
     for (const run of all([write.object], runs)) checkStart(earlier, write.verb, run, report);
     checkRecords(earlier, objects, report);
   }

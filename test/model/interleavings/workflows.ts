@@ -1,6 +1,5 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import { type WorkflowAction, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
-import { gateName } from "#test/simulation/people/workflows.ts";
 
 export type ActionRequest = Omit<WorkflowAction["spec"], "workflowRef">;
 
@@ -10,6 +9,7 @@ export interface Scenario {
   readonly requests: readonly ActionRequest[];
 }
 
+const gateName = "gate";
 const script = (name: string) => ({ name, run: "true" });
 const job = (more: Partial<JobSpec> = {}): JobSpec => ({ "runs-on": "bash", steps: [script("work")], ...more });
 const everyVerb: ActionRequest[] = workflowActionVerbs.map((action) => ({ action }));

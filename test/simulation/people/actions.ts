@@ -3,7 +3,9 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { generateRetry } from "#test/workflows/generator/retry.ts";
 import type { Dice } from "../dice.ts";
+import { allStepsOf, jobsOf } from "../guarantees/views.ts";
 import type { Person } from "./person.ts";
 
 /** A UID that no object has. */
@@ -20,6 +22,58 @@ export async function askOnce(person: Person): Promise<void> {
 export async function askMuch(person: Person): Promise<void> {
   const flow = target(person);
   for (let count = person.dice.int(2, 6); count > 0; count--) await ask(person, flow);
+}
+
+/** Approves or rejects a gate that is waiting, at any depth of calls. */
+export async function answerGate(person: Person): Promise<void> {
+  const { world, dice } = person;
+  const gates = world.objects(workflowRuns).flatMap((flow) =>
+    jobsOf(world, flow).flatMap((job) =>
+      allStepsOf(world, job)
+        .filter(({ spec, status }) => spec.suspend !== undefined && status.phase === "Suspended")
+        .map(({ status }) => ({ name: flow.metadata.name, nodeFieldSelector: `name=${job.key}/${status.name}` })),
+    ),
+  );
+  if (gates.length === 0) return;
+  const { name, nodeFieldSelector } = dice.pick(gates);
+  const answer = dice.chance(0.7)
+    ? {
+        action: "Resume",
+        resume: { nodeFieldSelector, outputParameters: { ok: dice.weighted({ yes: 4, no: 4, maybe: 1 }) } },
+      }
+    : { action: "Stop", stop: { nodeFieldSelector } };
+  await create(person, { workflowRef: { name }, ...answer });
+}
+
+/** Retries a finished run. A run with a successful job is preferred, because it has a result to keep. */
+export async function retryRun(person: Person): Promise<void> {
+  const canRetry = (flow: WorkflowRun) =>
+    !isOpen(flow) && !flow.metadata.ownerReferences && (flow.status?.attempt ?? 1) < 4;
+  const hasResult = ({ status }: WorkflowRun) =>
+    Object.values(status?.jobs ?? {}).some(({ phase }) => phase === "Succeeded");
+  const flow = person.any(workflowRuns, (each) => canRetry(each) && (hasResult(each) || person.dice.chance(0.3)));
+  if (flow === undefined) return;
+  await create(person, {
+    workflowRef: { name: flow.metadata.name },
+    action: "Retry",
+    retry: randomRetry(person.dice, flow),
+  });
+}
+
+export function randomRetry(dice: Dice, { spec, status }: WorkflowRun): NonNullable<WorkflowActionSpec["retry"]> {
+  const all = Object.keys(status?.jobs ?? {});
+  const failed = all.filter((id) => status?.jobs?.[id]?.phase === "Failed");
+  // Only generated Workflows declare the inputs that a generated Retry sets.
+  const hasInputs = "text" in (spec.inputs ?? {});
+  // Aim at one instance of a matrix whose other instances did not finish, and at approvals for other inputs.
+  const instances = failed.filter((id) => id.includes("."));
+  if (instances.length > 0 && dice.chance(0.5)) return { nodeFieldSelector: `name=${dice.pick(instances)}` };
+  const isApproved = Object.values(status?.jobs ?? {}).some(
+    ({ phase, steps }) => phase === "Succeeded" && steps?.some(({ name }) => /^(gate|approval)/.test(name)),
+  );
+  if (isApproved && hasInputs && dice.chance(0.5))
+    return { inputs: { text: dice.pick(["green", "blue"]), count: dice.int(1, 3) } };
+  return generateRetry(dice, { all, failed, hasInputs });
 }
 
 /** Deletes an action, before or after it completes. */
@@ -70,11 +124,14 @@ async function ask(person: Person, flow: WorkflowRun | undefined): Promise<void>
 async function create(person: Person, spec: WorkflowActionSpec): Promise<void> {
   const name = person.name("act");
   const who = person.dice.chance(0.3) ? { annotations: { [annotations.creator]: `${name}@example.org` } } : {};
-  await person.create(workflowActions, { metadata: { name, ...who }, spec });
+  // The webhook records the requester, unless it is down.
+  const dice = person.world.faults.dice("requesters");
+  const requester = dice.chance(0.9) && { requester: { username: dice.pick(["alice", "alice", "bob"]) } };
+  await person.create(workflowActions, { metadata: { name, ...who }, spec: { ...spec, ...requester } });
 }
 
 function wish(dice: Dice, jobs: readonly string[]): Omit<WorkflowActionSpec, "workflowRef"> {
-  const action = dice.weighted({ Suspend: 4, Resume: 8, Stop: 1.2, Terminate: 0.8, Retry: 4, Skip: 0.2 });
+  const action = dice.weighted({ Suspend: 4, Resume: 8, Stop: 2.5, Terminate: 0.8, Retry: 2, Skip: 0.2 });
   switch (action) {
     case "Resume": {
       if (dice.chance(0.5)) return { action };
@@ -101,5 +158,5 @@ function wish(dice: Dice, jobs: readonly string[]): Omit<WorkflowActionSpec, "wo
 
 function selector(dice: Dice, jobs: readonly string[]): string {
   const job = jobs.length === 0 ? "job1" : dice.pick(jobs);
-  return dice.pick([`job=${job}`, `name=${job}/gate`, "type=Gate", "phase=Suspended", `job!=${job}`, "nmae=gate"]);
+  return dice.pick([`job=${job}`, `name=${job}/gate1`, "type=Gate", "phase=Suspended", `job!=${job}`, "nmae=gate"]);
 }

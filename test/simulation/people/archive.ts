@@ -1,6 +1,7 @@
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import type { SimArchive } from "../sim-archive.ts";
 import type { World } from "../world.ts";
+import { randomRetry } from "./actions.ts";
 import { Person } from "./person.ts";
 
 /** Retries archived runs, reuses their names and restarts the database, until the faults end. */
@@ -10,14 +11,14 @@ export function useArchive(world: World, archive: SimArchive): void {
 
   async function act(): Promise<void> {
     if (archive.records.size === 0) return;
-    const { name, uid } = dice.pick([...archive.records.values()]).workflowRun.metadata;
+    const { workflowRun } = dice.pick([...archive.records.values()]);
+    const { name, uid } = workflowRun.metadata;
     if (dice.chance(0.1) && world.object(workflowRuns, name) === undefined) {
       const jobs = { other: { "runs-on": "absent", steps: [{ name: "step1", run: "sim lasts 1" }] } };
       await person.create(workflowRuns, { metadata: { name }, spec: { jobs, timeout: "5s" } });
     }
     for (let count = dice.int(1, 2); count > 0; count--) {
-      const options = dice.chance(0.5) && { retry: { nodeFieldSelector: "job!=call", restartSuccessful: true } };
-      const spec = { workflowRef: { name, uid }, action: "Retry", ...options };
+      const spec = { workflowRef: { name, uid }, action: "Retry", retry: randomRetry(dice, workflowRun) };
       await person.create(workflowActions, { metadata: { name: person.name("again") }, spec });
     }
   }

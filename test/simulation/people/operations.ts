@@ -1,14 +1,14 @@
 import type { World } from "../world.ts";
-import { askMuch, askOnce, changeSpec, deleteAction, resumeAll } from "./actions.ts";
+import { answerGate, askMuch, askOnce, changeSpec, deleteAction, resumeAll, retryRun } from "./actions.ts";
 import { Person } from "./person.ts";
 
 /** Mean milliseconds between two user actions. */
-const meanPauseMs = 3000;
+const meanPauseMs = 2000;
 
 /** The operations on existing runs, with their relative frequencies. */
-const deeds = { askOnce: 20, askMuch: 4, changeSpec: 1.5, deleteAction: 1.5 } as const;
+const deeds = { askOnce: 14, askMuch: 3, answerGate: 16, retryRun: 8, changeSpec: 1.5, deleteAction: 1.5 } as const;
 
-const work = { askOnce, askMuch, changeSpec, deleteAction };
+const work = { answerGate, retryRun, askOnce, askMuch, changeSpec, deleteAction };
 
 /** Simulates users who suspend, resume, stop and retry other users' runs. */
 export class Operations {

@@ -52,7 +52,7 @@ export class Person {
       const refused =
         error instanceof StatusError &&
         error.code === 422 &&
-        /spec\.((workspace|workflowRef)\.name|jobs\.\w+\.uses)/.test(error.message);
+        /spec\.((workspace|workflowRef)\.name|jobs\.\S+\.uses)/.test(error.message);
       if (refused || isNotFound(error) || isConflict(error)) return;
       this.world.report("what people ask for is accepted", what, String(error));
     }

@@ -9,7 +9,7 @@ import type { Person } from "./person.ts";
 const apps = ["web", "db", "lab"];
 
 /** Generates a random program with one command per line. See `script.ts`. */
-export function randomScript(dice: Dice): string[] {
+function randomScript(dice: Dice): string[] {
   const lines = [
     `sim lasts ${dice.weighted({ short: 5, medium: 3, long: 1 }) === "short" ? dice.int(1, 900) : dice.int(1000, 30_000)}`,
   ];
@@ -92,6 +92,7 @@ export async function createWorkspace(person: Person, runtimeNames: readonly str
 export async function cancelRun(person: Person): Promise<void> {
   const run = person.any(runs, ({ status, spec }) => !isTerminal(status?.phase) && spec.termination === undefined);
   if (run === undefined) return;
+  person.world.cancelledByUser.add(run.metadata.name);
   await person.patch(runs, run.metadata.name, { spec: { termination: { mode: "Immediate", message: "not needed" } } });
 }
 

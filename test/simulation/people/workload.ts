@@ -12,7 +12,7 @@ import {
   togglePool,
 } from "./pools.ts";
 import { cancelRun, createRun, createWorkspace, deleteRun, deleteWorkspace } from "./runs.ts";
-import { createWorkflow, createWorkflowRun, deleteWorkflow, deleteWorkflowRun } from "./workflows.ts";
+import { createWorkflowRun, deleteChild, deleteTemplate, deleteWorkflowRun, repeatWorkflowRun } from "./workflows.ts";
 
 /** Mean milliseconds between two user actions. */
 const meanPauseMs = 2000;
@@ -22,14 +22,15 @@ const deeds = {
   createRun: 30,
   createRuns: 2,
   createWorkspace: 6,
-  createWorkflow: 1.5,
-  createWorkflowRun: 7,
+  repeatWorkflowRun: 1,
+  createWorkflowRun: 8,
   cancelRun: 4,
   deleteRun: 3,
   touchRun: 4,
   deleteWorkspace: 2,
   deleteWorkflowRun: 1.5,
-  deleteWorkflow: 0.5,
+  deleteChild: 2,
+  deleteTemplate: 0.5,
   scalePool: 1.5,
   changePool: 0.7,
   resizePool: 0.3,
@@ -60,7 +61,7 @@ export class Workload {
     await createClaim(this.#person);
     for (const name of poolNames) await createPool(this.#person, name, autoscaling);
     await createWorkspace(this.#person, poolNames);
-    await createWorkflow(this.#person, poolNames);
+    await createWorkflowRun(this.#person, poolNames);
     this.#next();
   }
 
@@ -88,8 +89,8 @@ export class Workload {
         return;
       case "createWorkspace":
         return createWorkspace(person, poolNames);
-      case "createWorkflow":
-        return createWorkflow(person, poolNames);
+      case "repeatWorkflowRun":
+        return repeatWorkflowRun(person);
       case "createWorkflowRun":
         return createWorkflowRun(person, poolNames);
       case "cancelRun":
@@ -106,8 +107,10 @@ export class Workload {
         return deleteWorkspace(person);
       case "deleteWorkflowRun":
         return deleteWorkflowRun(person);
-      case "deleteWorkflow":
-        return deleteWorkflow(person);
+      case "deleteChild":
+        return deleteChild(person);
+      case "deleteTemplate":
+        return deleteTemplate(person);
       case "scalePool":
         return scalePool(person);
       case "changePool":

@@ -44,11 +44,11 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
     starts.set(key, count);
     scripts.set(key, script);
     if (count > 1) report("no attempt number starts twice", subject, `started ${count} times`);
-    const claim = claims.get(key);
+    const claim = claims.get(executionKey({ runUid: request.runUid, attempt: request.attempt }));
     if (claim === undefined) report("an attempt starts only after its claim", subject, `on Pod ${pod.name}`);
     else if (claim.podUid !== pod.uid)
       report("an attempt starts on the Pod that claimed it", subject, `on Pod ${pod.name}`);
-    const other = pod.running.find(({ runUid }) => runUid === request.runUid);
+    const other = pod.running.find(({ runUid, attempt }) => runUid === request.runUid && attempt !== request.attempt);
     if (other !== undefined)
       report("attempts of a Run do not overlap on one Pod", subject, `attempt ${other.attempt} still runs`);
   }
@@ -84,6 +84,8 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
       if (pod !== undefined)
         report("a Run ends after its processes", subject, `${reason}, but attempt ${attempt} runs on ${pod.name}`);
     }
+    // The result of a chunk is the result of its items, which `batches.ts` checks.
+    if (run.spec.mode?.task?.chunk !== undefined) return;
     const exit = exits.get(executionKey(id));
     const description = `${JSON.stringify(exit)}, and the Run says ${status.phase} ${reason} ${status.exitCode}`;
     if (status.phase === "Succeeded") {

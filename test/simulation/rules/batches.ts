@@ -30,7 +30,8 @@ export function batchRules(report: Report): Rule {
           subtract(ledgerOf(old).failed, ledger.failed).length === 0 || old.status?.attempt !== batch.status?.attempt,
         "a Batch ends after its chunks": !hasBatchEnded(phase) || ledger.chunks.length === 0,
         "Succeeded means that every item succeeded": phase !== "Succeeded" || sizeOf(succeeded) === completions,
-        "a Batch keeps to its parallelism": ledger.chunks.length <= (batch.spec.parallelism ?? 0),
+        "a Batch keeps to its parallelism":
+          ledger.chunks.length <= (batch.spec.parallelism ?? Number.POSITIVE_INFINITY),
       };
       for (const [rule, holds] of Object.entries(rules)) {
         if (!holds) report(rule, `Batch ${batch.metadata.name}`, JSON.stringify(batch.status?.ledger));

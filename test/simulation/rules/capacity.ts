@@ -66,7 +66,9 @@ export function capacityRules(world: World, report: Report): Rule {
       if (resource === resourceOf(runs)) book(object as unknown as Run, type === "DELETED");
     },
     start({ pod, request }: Start) {
-      const there = [...pod.running, request].flatMap(({ runUid }) => world.runOf(runUid) ?? []);
+      const there = [...new Set([...pod.running, request].map(({ runUid }) => runUid))].flatMap(
+        (runUid) => world.runOf(runUid) ?? [],
+      );
       check(`Pod ${pod.name}`, "on the Pod", pod.capacity, there);
     },
   };

@@ -1,24 +1,31 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
-import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { Amounts } from "#api/quantity.ts";
 import type { WaitingReason } from "#api/reasons.ts";
-import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import {
+  batches,
+  persistentWorkspaces,
+  runs,
+  runtimes,
+  workflowActions,
+  workflowRuns,
+  workflows,
+} from "#api/resources.ts";
 import { isTerminal, requestsOf } from "#api/runs.ts";
 import { autoscalingOf, capacityOf, replicasOf } from "#api/runtimes.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { conditionOf, controllerRevisions, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { isActive } from "#machines/derive.ts";
 import { executionKey } from "#runtime/executor-client.ts";
 import { actionTtlSeconds } from "../components.ts";
+import { ownerOf } from "../guarantees/views.ts";
 import type { World } from "../world.ts";
 import { workOn } from "./autoscaling.ts";
-import { waitsForTurn } from "./concurrency.ts";
 import type { PodFacts } from "./rule.ts";
 
 /**
@@ -28,7 +35,7 @@ import type { PodFacts } from "./rule.ts";
 export async function unsettled(world: World, machines: readonly PodFacts[]): Promise<string[]> {
   return [
     ...world.objects(runs).flatMap((run) => runProblem(world, run) ?? []),
-    ...world.objects(workflowRuns).flatMap((flow) => flowProblem(world, flow) ?? []),
+    ...world.objects(workflowRuns).flatMap((flow) => recordProblem(flow) ?? []),
     ...world.objects(workflowActions).flatMap((action) => actionProblem(world, action) ?? []),
     ...world.objects(runtimes).flatMap((runtime) => poolProblems(world, runtime)),
     ...leftovers(world),
@@ -48,6 +55,8 @@ const isReady = (pod: Pod) =>
 /** As in a real cluster, terminated Pods remain as objects until they are deleted. */
 const isLiving = ({ status }: Pod) => status?.phase !== "Failed" && status?.phase !== "Succeeded";
 
+const isShared = ({ metadata }: KubeObject) => metadata.labels?.[labels.isolation] === undefined;
+
 const podsOf = (world: World, runtime: string) =>
   world.objects(pods).filter((pod) => pod.metadata.labels?.[labels.runtime] === runtime && isLiving(pod));
 
@@ -57,6 +66,7 @@ function runProblem(world: World, run: Run): string | undefined {
   if (isTerminal(phase)) return undefined;
   const summary = `Run ${run.metadata.name} is ${phase} ${reason ?? "without a reason"} (${message ?? ""})`;
   if (phase !== "Pending") return summary;
+  if (hasEnded(ownerOf(world, run)?.status?.phase)) return `${summary}, but its WorkflowRun has ended`;
   const why = obstacles(world, run);
   if (why.length === 0) return `${summary}, but nothing is in its way`;
   return why.some((each) => each === reason) ? undefined : `${summary}, but the reason is ${why.join(" or ")}`;
@@ -66,7 +76,9 @@ function runProblem(world: World, run: Run): string | undefined {
 function obstacles(world: World, run: Run): WaitingReason[] {
   const runtime = world.object(runtimes, run.spec.runtime);
   if (runtime === undefined) return ["RuntimeNotFound"];
-  let candidatePods = podsOf(world, run.spec.runtime).filter(isReady);
+  let candidatePods = podsOf(world, run.spec.runtime).filter(
+    (pod) => isReady(pod) && (isShared(pod) || run.spec.workspace),
+  );
   if (run.spec.workspace !== undefined) {
     const workspace = world.object(persistentWorkspaces, run.spec.workspace.name);
     if (workspace === undefined) return ["WorkspaceNotFound"];
@@ -92,37 +104,10 @@ function obstacles(world: World, run: Run): WaitingReason[] {
   return alone ? [...capacityReasons, "AffinityNotSatisfied"] : capacityReasons;
 }
 
-/**
- * Returns undefined if the run has finished, or if each unfinished job is waiting for a person. A suspended run waits for a
- * Resume, so none of its jobs has to be running.
- */
-function flowProblem(world: World, flow: WorkflowRun): string | undefined {
-  const { status = { phase: "Pending" as const }, metadata, spec } = flow;
-  const records = status.appliedActions?.map(({ name }) => name) ?? [];
-  if (records.length > 0) return `WorkflowRun ${metadata.name} still has records of ${records.join()}`;
-  if (hasEnded(status.phase) || (status.phase !== "Stopping" && waitsForTurn(world, flow))) return undefined;
-  const jobs = Object.entries(status.jobs ?? {});
-  const active = jobs.filter(([, { phase }]) => isActive({ phase }));
-  const isFull = active.length >= (spec.parallelism ?? Number.POSITIVE_INFINITY);
-  const isSuspended = (status.phase === "Suspended" && status.suspended === true) || isHeld(world, flow);
-  const stuck = jobs.filter(([id, job]) => {
-    if (job.phase === "Queued") return !isFull && !isSuspended && !waitsForTurn(world, flow, id);
-    if (job.phase === "Suspended") return job.steps?.some(({ gate }) => gate?.deadline !== undefined);
-    if (isSuspended && !job.steps?.some(isActive)) return false;
-    return isActive({ phase: job.phase }) && !waits(world, flow, id, job);
-  });
-  // Cleanup jobs may wait like other jobs.
-  const mayWait = status.phase === "Running" || (status.phase === "Stopping" && status.reason === "Stopped");
-  const isOpen = active.length > 0 || jobs.some(([id]) => waitsForTurn(world, flow, id));
-  if (stuck.length === 0 && (isSuspended || (mayWait && isOpen))) return undefined;
-  return `WorkflowRun ${metadata.name} is ${status.phase}: ${stuck.map(([id, job]) => `${id} ${job.phase}`).join(", ")}`;
-}
-
-/** Reports whether any ancestor of this run is suspended. */
-function isHeld(world: World, { metadata }: WorkflowRun): boolean {
-  const owner = metadata.ownerReferences?.find(({ kind }) => kind === workflowRuns.kind);
-  const parent = owner && world.object(workflowRuns, owner.name);
-  return parent !== undefined && (parent.status?.suspended === true || isHeld(world, parent));
+/** Returns undefined if the run has dropped the records of its actions. `guarantees/progress.ts` checks what the run waits for. */
+function recordProblem({ metadata, status }: WorkflowRun): string | undefined {
+  const records = status?.appliedActions?.map(({ name }) => name) ?? [];
+  return records.length > 0 ? `WorkflowRun ${metadata.name} still has records of ${records.join()}` : undefined;
 }
 
 /** Returns undefined if the action has completed and has not been kept too long. */
@@ -135,26 +120,6 @@ function actionProblem(world: World, { metadata, spec, status }: WorkflowAction)
   return age > actionTtlSeconds * 1000 + collectionMs ? `${summary} since ${status.completionTime}` : undefined;
 }
 
-/**
- * Reports whether the current step's Run is waiting, or cannot be created without its Runtime. The Run's reason is checked
- * elsewhere.
- */
-function waits(world: World, { metadata, status }: WorkflowRun, id: string, job: JobStatus): boolean {
-  // A job with a child run waits as long as the child does. The child is checked separately.
-  const child = world.object(workflowRuns, job.workflowRunName ?? "");
-  if (child !== undefined) return !hasEnded(child.status?.phase);
-  const active = job.steps?.find(isActive);
-  const run = world.object(runs, active?.runName ?? "");
-  if (run !== undefined) return run.status?.phase === "Pending";
-  const summary = status?.conditions?.find(({ type }) => type === "WorkspaceReady")?.message ?? "";
-  const isMissing = world
-    .objects(persistentWorkspaces)
-    .filter((workspace) => workspace.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid) === true)
-    .filter((workspace) => workspace.metadata.labels?.[labels.job] === id)
-    .some((workspace) => world.object(runtimes, workspace.spec.runtime) === undefined);
-  return isMissing && summary.includes(`job ${id} is waiting for a workspace`);
-}
-
 const capacityOn = (pod: Pod): Amounts =>
   JSON.parse(pod.metadata.annotations?.[annotations.capacity] ?? "{}") as Amounts;
 
@@ -165,7 +130,9 @@ const fits = (requests: Amounts, capacity: Amounts) =>
 function settledSize(world: World, { metadata, spec }: Runtime): number {
   const policy = autoscalingOf(spec);
   if (policy === undefined) return replicasOf(spec);
-  const holders = podsOf(world, metadata.name).filter((pod) => workOn(world, pod).length > 0).length;
+  const holders = podsOf(world, metadata.name)
+    .filter(isShared)
+    .filter((pod) => workOn(world, pod).length > 0).length;
   return Math.max(policy.minReplicas, holders, Math.ceil(policy.spareSlots / (capacityOf(spec)?.runs ?? 1)));
 }
 
@@ -173,10 +140,11 @@ function settledSize(world: World, { metadata, spec }: Runtime): number {
 function poolProblems(world: World, runtime: Runtime): string[] {
   const { name, uid, generation } = runtime.metadata;
   const wanted = settledSize(world, runtime);
-  const all = podsOf(world, name);
+  const all = podsOf(world, name).filter(isShared);
   const ready = all.filter(isReady);
   const sets = world
     .objects(replicaSets)
+    .filter(isShared)
     .filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid) === true);
   const { status } = runtime;
   const capacity = capacityOf(runtime.spec) ?? {};
@@ -201,6 +169,7 @@ function poolProblems(world: World, runtime: Runtime): string[] {
 function leftovers(world: World): string[] {
   const kinds: readonly ResourceType<KubeObject>[] = [
     runs,
+    batches,
     workflowRuns,
     persistentWorkspaces,
     runtimes,

@@ -2,12 +2,13 @@ import { jsonEqual } from "#api/json.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
-import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Change } from "#apiserver/index.ts";
 import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { type TransitionTable, transitionTable } from "#machines/lib/transition-rules.ts";
-import { callName, gateName } from "../people/workflows.ts";
+import { type JobView, jobsOf, type StepView, stepsOf } from "../guarantees/views.ts";
+import type { World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 interface Chart {
@@ -27,13 +28,15 @@ const charts = {
   workflowRun: chart("workflow-run"),
   job: chart("job"),
   call: chart("job-workflow"),
+  matrix: chart("job-matrix"),
+  actionStep: chart("step-action"),
   step: chart("step"),
   gate: chart("step-gate"),
   action: chart("workflow-action"),
 };
 
 /** Kinds whose status never changes once it is terminal, including its times, counts and waiting reasons. */
-const finalKinds = ["run", "workflowRun", "job", "call", "step", "gate", "action"];
+const finalKinds = ["run", "workflowRun", "job", "call", "matrix", "actionStep", "step", "gate", "action"];
 
 interface Status {
   readonly phase: string;
@@ -51,7 +54,7 @@ const isAgain = (old: Status | undefined, next: Status): boolean =>
  * Phases follow the statecharts, including job and step phases, which the API server does not check. A terminal status does not
  * change, and attempts and assignment epochs never decrease.
  */
-export function phaseRules(report: Report): Rule {
+export function phaseRules(world: World, report: Report): Rule {
   function check(name: keyof typeof charts, subject: string, old: Status | undefined, next: Status): void {
     const { table, terminal } = charts[name];
     const from = old?.phase ?? table.initial;
@@ -90,7 +93,8 @@ export function phaseRules(report: Report): Rule {
     }
   }
 
-  function checkWorkflowRun({ metadata, status }: WorkflowRun, old: WorkflowRun | undefined): void {
+  function checkWorkflowRun(flow: WorkflowRun, old: WorkflowRun | undefined): void {
+    const { metadata, status } = flow;
     if (status === undefined) return;
     check(
       "workflowRun",
@@ -100,28 +104,26 @@ export function phaseRules(report: Report): Rule {
     );
     const before = old?.status?.jobs ?? {};
     const isRetry = isAgain(old?.status, status) && charts.workflowRun.terminal.has(old?.status?.phase ?? "");
-    for (const [id, job] of Object.entries(status.jobs ?? {})) {
-      // A Retry reopens jobs. A job that never started has no attempt number to increase.
-      const isFresh = isRetry && !charts.job.terminal.has(job.phase);
-      checkJob(
-        `WorkflowRun ${metadata.name} job ${id}`,
-        id === callName ? "call" : "job",
-        isFresh ? undefined : before[id],
-        job,
-      );
-    }
-    for (const id of Object.keys(before)) {
+    // A Retry reopens jobs and renumbers the instances of a matrix. `guarantees/retries.ts` checks the jobs that it keeps.
+    for (const job of isRetry ? [] : jobsOf(world, flow)) checkJob(job, before[job.key]);
+    for (const id of Object.keys(before).filter((key) => !(isRetry && key.includes(".")))) {
       if (status.jobs?.[id] === undefined) report("no job is forgotten", `WorkflowRun ${metadata.name}`, id);
     }
   }
 
-  function checkJob(subject: string, kind: "job" | "call", old: JobStatus | undefined, job: JobStatus): void {
-    check(kind, subject, old, job);
-    for (const step of job.steps ?? []) {
-      const before = old?.steps?.find(({ name }) => name === step.name);
-      if (before && before.phase !== "Waiting" && step.phase === "Waiting" && !isAgain(old, job))
-        report("phases move along the charts", subject, `step ${step.name} was reset within one attempt`);
-      check(step.name === gateName ? "gate" : "step", `${subject} step ${step.name}`, before, step);
+  function checkJob(job: JobView, old: JobStatus | undefined): void {
+    check(job.isMatrix ? "matrix" : job.spec.steps ? "job" : "call", job.subject, old, job.status);
+    checkSteps(job, isAgain(old, job.status) ? undefined : old?.steps);
+  }
+
+  function checkSteps(parent: JobView | StepView, old: readonly StepStatus[] | undefined): void {
+    for (const step of stepsOf(world, parent)) {
+      const { subject, spec, status } = step;
+      const before = old?.find(({ name }) => name === status.name);
+      if (before && before.phase !== "Waiting" && status.phase === "Waiting")
+        report("phases move along the charts", subject, "it was reset within one attempt");
+      check(spec.suspend ? "gate" : spec.uses ? "actionStep" : "step", subject, before, status);
+      checkSteps(step, before?.steps);
     }
   }
 

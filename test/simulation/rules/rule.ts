@@ -26,6 +26,8 @@ export interface Start {
 export interface Rule {
   /** A change was committed by the API server. */
   change?(change: Change): void;
+  /** A controller has finished a reconcile. */
+  reconciled?(controller: string): void;
   /** An executor is about to start a program, which is not yet listed as running. */
   start?(start: Start): void;
   /** An agent has received a program's exit. */

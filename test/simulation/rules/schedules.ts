@@ -115,7 +115,15 @@ export class ScheduleRules implements Rule {
     if (run === undefined) {
       const time = Number(metadata.name.split("-").at(-2)) * minute;
       run = { object, time, createdAt: this.#now, activeSince: undefined, phases: new Set() };
-      if (metadata.annotations?.[annotations.restoredFrom] === undefined) report(this.#checkStart(entry, run));
+      if (metadata.annotations?.[annotations.restoredFrom] === undefined) {
+        const problem = this.#checkStart(entry, run);
+        this.#world.check(
+          "a scheduled run follows its entry's policy",
+          !problem,
+          `WorkflowRun ${metadata.name}`,
+          `${entry.key}: ${problem}`,
+        );
+      }
       entry.runs.push(run);
     }
     if (isStoppedBySchedule(object) && !isStoppedBySchedule(run.object) && !this.#mayReplace(entry, run))

@@ -33,7 +33,8 @@ export function shutdownRules(report: Report): Rule {
     }
     for (const [id, job] of Object.entries(status.jobs ?? {})) {
       const fresh = begun(job, old.jobs?.[id]);
-      if (fresh === undefined) continue;
+      // A matrix only lists its instances.
+      if (fresh === undefined || job.instances !== undefined) continue;
       const what = `${fresh}: ${JSON.stringify(old.jobs?.[id])} to ${JSON.stringify(job)}`;
       const isHeld = old.phase === "Suspended" && status.phase === "Suspended";
       if (isHeld) report("nothing new begins in a suspended run", `${subject} job ${id}`, what);
@@ -46,9 +47,12 @@ export function shutdownRules(report: Report): Rule {
     if (status.attempt !== (old.attempt ?? 0) + 1) report("the attempt rises by one", subject, `${status.attempt}`);
     if (status.shutdown !== undefined || status.suspended === true || status.completionTime !== undefined)
       report("another attempt begins afresh", subject, JSON.stringify({ ...status, jobs: undefined }));
-    for (const [id, job] of Object.entries(status.jobs ?? {})) {
+    // Instances can be renumbered, so `guarantees/retries.ts` matches them by their values.
+    for (const [id, job] of Object.entries(status.jobs ?? {}).filter(([, { matrix }]) => matrix === undefined)) {
       const before = old.jobs?.[id];
-      const isAgain = !hasEnded(job.phase) && (job.attempt === undefined || job.attempt > (before?.attempt ?? 0));
+      const isAgain =
+        !hasEnded(job.phase) &&
+        (job.attempt === undefined || before?.startTime === undefined || job.attempt > (before.attempt ?? 0));
       if (!isAgain && !jsonEqual(before, job))
         report("a job that is kept stays as it was", `${subject} job ${id}`, JSON.stringify([before, job]));
     }

@@ -1,12 +1,13 @@
 import { jsonEqual } from "#api/json.ts";
 import type { Run } from "#api/kinds/run.ts";
-import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Change } from "#apiserver/index.ts";
 import { isActive, isBad } from "#machines/derive.ts";
-import { gateName } from "../people/workflows.ts";
+import { hasStatusFunction } from "../guarantees/conditions.ts";
+import { attemptOf, hasPassed, type JobView, jobsOf, needsOf, type StepView, stepsOf } from "../guarantees/views.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
@@ -26,55 +27,51 @@ export function workflowRules(world: World, report: Report): Rule {
     }
   }
 
-  function checkStatus({ metadata, spec, status }: WorkflowRun, old: WorkflowRun | undefined): void {
+  function checkStatus(flow: WorkflowRun, old: WorkflowRun | undefined): void {
+    const { metadata, status } = flow;
     if (status === undefined || status === old?.status) return;
-    const subject = `WorkflowRun ${metadata.name}`;
-    const jobs = Object.entries(status.jobs ?? {});
-    if (hasEnded(status.phase) && status.reason !== "InvalidWorkflow" && jobs.some(([, job]) => !hasEnded(job.phase))) {
-      report("a workflow ends after its jobs", subject, status.phase);
+    const jobs = jobsOf(world, flow);
+    if (
+      hasEnded(status.phase) &&
+      status.reason !== "InvalidWorkflow" &&
+      jobs.some((job) => !hasEnded(job.status.phase))
+    ) {
+      report("a workflow ends after its jobs", `WorkflowRun ${metadata.name}`, status.phase);
     }
-    if (status.phase === "Succeeded" && jobs.some(([, { phase }]) => phase !== "Succeeded" && phase !== "Skipped")) {
-      report(
-        "a workflow succeeds when all its jobs have",
-        subject,
-        jobs.map(([id, job]) => `${id} ${job.phase}`).join(),
-      );
-    }
-    for (const [id, job] of jobs) {
-      checkJob(`${subject} job ${id}`, job, old?.status?.jobs?.[id]);
-      const { needs = [], if: condition } = spec.jobs?.[id] ?? {};
-      const open = [needs].flat().filter((need) => {
-        const phase = status.jobs?.[need]?.phase;
-        return condition === undefined ? phase !== "Succeeded" : !hasEnded(phase);
+    const isRetry = old !== undefined && attemptOf(flow) > attemptOf(old);
+    for (const job of jobs) {
+      if (!isRetry) checkSteps(job, old?.status?.jobs?.[job.key]?.steps);
+      const open = needsOf(job.spec).filter((id) => {
+        const need = status.jobs?.[id] ?? { phase: "Waiting" };
+        return hasStatusFunction(job.spec.if) ? !hasEnded(need.phase) : !hasPassed(need);
       });
-      if ((job.startTime !== undefined || job.phase === "Queued") && open.length > 0) {
-        report("a job starts after those that it needs", `${subject} job ${id}`, open.join());
+      if ((job.status.startTime !== undefined || job.status.phase === "Queued") && open.length > 0) {
+        report("a job starts after those that it needs", job.subject, open.join());
       }
     }
   }
 
-  function checkJob(subject: string, job: JobStatus, old: JobStatus | undefined): void {
-    const steps = job.steps ?? [];
-    const description = steps.map(({ name, phase }) => `${name} ${phase}`).join(", ");
-    if (hasEnded(job.phase) && steps.some(({ phase }) => !hasEnded(phase)))
-      report("a job ends after its steps", subject, description);
-    if (job.phase === "Succeeded" && steps.some(({ phase }) => phase !== "Succeeded")) {
-      report("a job succeeds when all its steps have", subject, description);
-    }
-    if (steps.filter(isActive).length > 1) report("steps of a job follow one another", subject, description);
-    const firstOpen = steps.findIndex(({ phase }) => phase !== "Succeeded");
-    if (firstOpen >= 0 && steps.slice(firstOpen + 1).some((step) => isActive(step) || step.phase === "Succeeded")) {
-      report("a step starts after those before it have succeeded", subject, description);
-    }
-    for (const step of steps) {
-      const before = old?.steps?.find(({ name }) => name === step.name);
-      if (hasEnded(step.phase) && before?.phase !== step.phase) checkStep(`${subject} step ${step.name}`, step);
+  /** Checks the steps of a job or an Action. */
+  function checkSteps(parent: JobView | StepView, old: readonly StepStatus[] | undefined): void {
+    const { phase, steps = [] } = parent.status;
+    const fail = (rule: string) =>
+      report(rule, parent.subject, steps.map((step) => `${step.name} ${step.phase}`).join(", "));
+    if (hasEnded(phase) && steps.some((step) => !hasEnded(step.phase))) fail("a job ends after its steps");
+    for (const [index, step] of stepsOf(world, parent).entries()) {
+      const { subject, spec, status } = step;
+      const earlier = isActive(status) || status.phase === "Succeeded" ? steps.slice(0, index) : [];
+      if (earlier.some((each) => !hasEnded(each.phase))) fail("steps of a job follow one another");
+      if (earlier.some(isBad) && !hasStatusFunction(spec.if))
+        fail("a step starts after those before it have succeeded");
+      const before = old?.[index];
+      if (spec.uses !== undefined) checkSteps(step, before?.steps);
+      if (spec.run !== undefined && hasEnded(status.phase) && before?.phase !== status.phase)
+        checkStep(subject, status);
     }
   }
 
   /** Checks that a step's recorded result matches its Run. */
   function checkStep(subject: string, step: StepStatus): void {
-    if (step.name === gateName) return;
     const run = children.get(step.runName ?? "");
     const description = `${step.phase} ${step.reason}, and Run ${step.runName} ${run?.status?.phase} ${run?.status?.reason}`;
     if (step.phase === "Succeeded") {

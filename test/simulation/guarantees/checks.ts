@@ -1,0 +1,32 @@
+/**
+ * The checks for the guarantees in docs/concepts/guarantees.md, each with the number of its guarantee. The rules in this folder
+ * read only the objects and the processes, and share no decision code with the controllers.
+ */
+export const guaranteeChecks = {
+  "a run ends, or names something that can still happen": 1,
+  "a controller with nothing to do is idle": 1,
+  "a resync changes no settled object": 1,
+  "success means that all work is done": 2,
+  "only continue-on-error tolerates a failure": 2,
+  "skipped work never started": 2,
+  "a timeout does not fire early": 3,
+  "a timeout does not fire late": 3,
+  "a step's Run has the step's timeout": 3,
+  "cleanup steps run": 3,
+  "the cleanup steps of an Action run": 3,
+  "cleanup jobs run": 3,
+  "a successful job runs again only for a reason": 4,
+  "a kept result is still valid": 5,
+  "nothing of a discarded attempt is visible": 5,
+  "rejected, stopped or replaced work does not restart": 6,
+  "an approval holds only for the approved inputs": 6,
+  "one member of a concurrency group is in progress": 7,
+  "one member of a concurrency group has processes": 7,
+  "a scheduled run follows its entry's policy": 8,
+} as const;
+
+export type GuaranteeCheck = keyof typeof guaranteeChecks;
+
+/** Lists how often each check applied. A check that never applied has proved nothing. */
+export const describeCoverage = (applied: ReadonlyMap<string, number>): string[] =>
+  Object.entries(guaranteeChecks).map(([check, number]) => `${number}. ${check}: ${applied.get(check) ?? 0}`);

@@ -1,0 +1,138 @@
+/** Guarantee 3: cleanup runs, unless the run was terminated, the job's files are lost, or the time for cleanup is used up. */
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { parseTime } from "#api/time.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import type { Rule } from "../rules/rule.ts";
+import { resourceOf, type World } from "../world.ts";
+import { conditionValue } from "./conditions.ts";
+import { toleranceMs } from "./timeouts.ts";
+import {
+  allStepsOf,
+  isSuspended,
+  type JobView,
+  jobsOf,
+  jobsWithNewPhase,
+  onRunUpdate,
+  type StepView,
+  stepsOf,
+  withCallers,
+} from "./views.ts";
+
+export const cleanupMs = 5 * 60_000;
+
+/** Whether a suspension holds back the cleanup of a job or an Action. */
+export const hasPausedCleanup = (world: World): boolean =>
+  world
+    .objects(workflowRuns)
+    .filter((flow) => isSuspended(world, flow))
+    .flatMap((flow) => jobsOf(world, flow))
+    .some((job) => [job, ...stepsOf(world, job)].some(({ status }) => status.phase === "Stopping"));
+
+export function cleanupRules(world: World): Rule {
+  /** The periods in which each run was suspended, by UID. */
+  const suspensions = new Map<string, { from: number; to?: number }[]>();
+
+  function noteSuspensions(): void {
+    for (const flow of world.objects(workflowRuns)) {
+      const periods = suspensions.get(flow.metadata.uid) ?? [];
+      const open = periods.find(({ to }) => to === undefined);
+      if (isSuspended(world, flow) === (open !== undefined)) continue;
+      if (open === undefined) suspensions.set(flow.metadata.uid, [...periods, { from: world.clock.now() }]);
+      else open.to = world.clock.now();
+    }
+  }
+
+  /** Returns the milliseconds since the given time, not counting suspensions. */
+  function activeMsSince(flow: WorkflowRun, since: string | undefined): number {
+    const now = world.clock.now();
+    const start = parseTime(since) ?? now;
+    const pauses = (suspensions.get(flow.metadata.uid) ?? []).map(({ from, to = now }) =>
+      Math.max(0, to - Math.max(from, start)),
+    );
+    return now - start - pauses.reduce((sum, ms) => sum + ms, 0);
+  }
+
+  const isOutOfTime = (flow: WorkflowRun, since: string | undefined) =>
+    activeMsSince(flow, since) >= cleanupMs - toleranceMs;
+
+  /** Checks that no cleanup step was still running, without a request to stop, after the five minutes. */
+  function checkTimeLimit(old: WorkflowRun): void {
+    for (const { subject, status } of jobsOf(world, old)) {
+      if (status.phase !== "Stopping" || !status.steps?.some(({ phase }) => phase === "Running")) continue;
+      const lateMs = activeMsSince(old, status.stopTime) - cleanupMs;
+      if (lateMs >= 0)
+        world.check("a timeout does not fire late", lateMs <= toleranceMs, subject, `its cleanup is ${lateMs} ms late`);
+    }
+  }
+
+  function hasFiles(job: JobView): boolean {
+    const run = allStepsOf(world, job)
+      .flatMap(({ status }) => world.lastVersion(runs, status.runName ?? "") ?? [])
+      .at(-1);
+    const workspace = world.object(persistentWorkspaces, run?.spec.workspace?.name ?? "");
+    return workspace?.status?.phase === "Bound" && workspace.metadata.deletionTimestamp === undefined;
+  }
+
+  /** Whether the controller has skipped or cancelled a step. A user who cancels the step's Run overrides the guarantee. */
+  const wasPrevented = ({ status }: StepView) =>
+    status.phase === "Skipped" || (status.phase === "Cancelled" && !world.cancelledByUser.has(status.runName ?? ""));
+
+  function checkSteps(job: JobView, parent: JobView | StepView): void {
+    const steps = stepsOf(world, parent);
+    const first = steps.findIndex(
+      ({ status }) => status.phase !== "Skipped" && !(status.phase === "Succeeded" || status.continued),
+    );
+    if (parent.status.phase === "Succeeded" || steps.every(({ status }) => status.phase === "Skipped")) return;
+    for (const [index, step] of steps.entries()) {
+      const earlier = first >= 0 && index > first ? steps[first]?.status.phase : undefined;
+      const known = {
+        ...(earlier !== undefined && { success: false }),
+        ...(earlier === "Failed" && job.status.phase === "Failed" && { failure: true }),
+      };
+      // After an interruption, at least one of the two functions is true.
+      const cases =
+        earlier === undefined
+          ? [known]
+          : [
+              { ...known, failure: true },
+              { ...known, cancelled: true },
+            ];
+      if (step.spec.suspend || !cases.every((status) => conditionValue(step.spec.if, status))) continue;
+      const check = parent === job ? "cleanup steps run" : "the cleanup steps of an Action run";
+      world.check(check, !wasPrevented(step), step.subject, `${step.status.phase} ${step.status.reason}`);
+    }
+  }
+
+  function checkJob(flow: WorkflowRun, old: WorkflowRun, { subject, spec, status }: JobView): void {
+    const reason = flow.status?.reason;
+    if (reason !== "Stopped" && reason !== "TimedOut") return;
+    if (
+      conditionValue(spec.if, {}) !== true &&
+      !(old.status?.phase === "Stopping" && conditionValue(spec.if, { cancelled: true }))
+    )
+      return;
+    const membership = old.status?.concurrency?.find(({ job }) => job === undefined)?.phase;
+    if (membership === "Pending" || membership === "Cancelled" || jobsOf(world, old).length === 0) return;
+    if (reason === "TimedOut" && isOutOfTime(flow, flow.status?.startTime)) return;
+    const wasStopped = status.phase !== "Failed" && (status.reason === "Stopped" || status.reason === "TimedOut");
+    world.check("cleanup jobs run", !wasStopped, subject, `${status.phase} ${status.reason}: ${status.message}`);
+  }
+
+  const checkUpdate = onRunUpdate((flow, old) => {
+    if (!world.faults.hasDisturbedControlPlane) checkTimeLimit(old);
+    if (withCallers(world, flow).some(({ status }) => status?.shutdown === "Terminate")) return;
+    for (const job of jobsWithNewPhase(world, flow, old).filter(({ status }) => hasEnded(status.phase))) {
+      if (!job.isMatrix || job.status.instances === undefined) checkJob(flow, old, job);
+      if (!hasFiles(job) || isOutOfTime(flow, job.status.startTime)) continue;
+      for (const parent of [job, ...stepsOf(world, job)]) checkSteps(job, parent);
+    }
+  });
+
+  return {
+    change(change) {
+      if (change.resource === resourceOf(workflowRuns)) noteSuspensions();
+      checkUpdate(change);
+    },
+  };
+}

@@ -1,0 +1,88 @@
+/** Guarantee 7: only one member of a concurrency group executes at a time, however the previous member ends. */
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { batches, workflowRuns } from "#api/resources.ts";
+import { pods } from "#kube/builtin.ts";
+import type { PodFacts, Rule } from "../rules/rule.ts";
+import type { World } from "../world.ts";
+import { isInProgress, onRunUpdate, ownerOf } from "./views.ts";
+
+interface Member {
+  readonly flow: WorkflowRun;
+  /** Undefined if the member is the whole run. */
+  readonly job: string | undefined;
+}
+
+const nameOf = ({ flow, job = "" }: Member): string => `${flow.metadata.name} ${job}`.trim();
+
+/** Returns the runs and jobs that hold a group, or have started steps without holding it. */
+export const holdersOf = (world: World, group: string): Member[] =>
+  world.objects(workflowRuns).flatMap((flow) =>
+    (flow.status?.concurrency ?? [])
+      .filter((membership) => membership.group === group)
+      .filter(
+        ({ phase, job }) =>
+          phase === "InProgress" ||
+          phase === "Cancelling" ||
+          Object.entries(flow.status?.jobs ?? {}).some(
+            ([id, one]) => id === (job ?? id) && one.steps?.some(isInProgress),
+          ),
+      )
+      .map(({ job }) => ({ flow, job })),
+  );
+
+export function concurrencyRules(world: World, machines: () => Iterable<PodFacts>): Rule {
+  /** The group that each member joined last. A member's status no longer names the group after the member has ended. */
+  const groups = new Map<string, string>();
+  /** The groups that have had a waiting member. Only these groups test the guarantee. */
+  const contended = new Set<string>();
+
+  /** Returns the jobs and runs for which an object works, at every depth of calls. */
+  function membersAbove(object: KubeObject | undefined): string[] {
+    if (object === undefined) return [];
+    const batch = object.metadata.ownerReferences?.find(({ kind }) => kind === batches.kind);
+    if (batch !== undefined) return membersAbove(world.lastVersion(batches, batch.name));
+    const flow = ownerOf(world, object);
+    if (flow === undefined) return [];
+    return [nameOf({ flow, job: object.metadata.labels?.[labels.job] }), flow.metadata.name, ...membersAbove(flow)];
+  }
+
+  /** A Pod that was deleted without waiting for its processes represents a disconnected node. */
+  const isConnected = ({ name }: PodFacts) => world.object(pods, name) !== undefined;
+
+  return {
+    change: onRunUpdate((flow) => {
+      for (const { group, job, phase } of flow.status?.concurrency ?? []) {
+        groups.set(nameOf({ flow, job }), group);
+        const holders = holdersOf(world, group).map(nameOf);
+        if (holders.length > (phase === "Pending" ? 0 : 1)) contended.add(group);
+        if (!contended.has(group)) continue;
+        world.check(
+          "one member of a concurrency group is in progress",
+          holders.length <= 1,
+          `group ${group}`,
+          holders.join(),
+        );
+      }
+    }),
+    start({ pod, request }) {
+      if (!isConnected(pod)) return;
+      for (const member of membersAbove(world.runOf(request.runUid))) {
+        const group = groups.get(member);
+        if (group === undefined) continue;
+        const rivals = [...machines()]
+          .filter(isConnected)
+          .flatMap(({ running }) => running.flatMap(({ runUid }) => membersAbove(world.runOf(runUid))))
+          .filter((other) => other !== member && groups.get(other) === group);
+        if (rivals.length === 0 && !contended.has(group)) continue;
+        world.check(
+          "one member of a concurrency group has processes",
+          rivals.length === 0,
+          [member, ...rivals].join(" and "),
+          `group ${group}`,
+        );
+      }
+    },
+  };
+}

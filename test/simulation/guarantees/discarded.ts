@@ -1,0 +1,74 @@
+/** Guarantee 5: no output, artifact or variable of a discarded attempt is visible. */
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { runs } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { runUidOf } from "#stores/location.ts";
+import type { Rule } from "../rules/rule.ts";
+import type { World } from "../world.ts";
+import { allStepsOf, attemptOf, type JobView, jobsOf, jobsWithNewPhase, onRunUpdate } from "./views.ts";
+
+export function discardedAttemptRules(world: World): Rule {
+  /** The UIDs of the Runs of discarded job attempts, and the names of their workspaces, which hold their variables. */
+  const discarded = new Set<string | undefined>();
+
+  /** The variables with which each Run first started, by UID. Those named `GITHUB_*` are paths for one attempt. */
+  const firstVariables = new Map<string, Readonly<Record<string, string>>>();
+
+  const runsOf = (job: JobView) =>
+    allStepsOf(world, job).flatMap(({ status }) => world.lastVersion(runs, status.runName ?? "") ?? []);
+
+  const check = (subject: string, visible: readonly unknown[]) =>
+    world.check("nothing of a discarded attempt is visible", visible.length === 0, subject, visible.join());
+
+  function noteDiscarded(flow: WorkflowRun, old: WorkflowRun): void {
+    const isRetry = attemptOf(flow) > attemptOf(old);
+    const reopened = jobsOf(world, flow).filter((job) =>
+      isRetry ? !hasEnded(job.status.phase) : attemptOf(job) > (old.status?.jobs?.[job.key]?.attempt ?? attemptOf(job)),
+    );
+    if (isRetry) check(`WorkflowRun ${flow.metadata.name}`, Object.keys(flow.status?.outputs ?? {}));
+    if (reopened.length === 0) return;
+    for (const { subject, status } of reopened.filter(({ status }) => !hasEnded(status.phase))) {
+      check(subject, Object.keys({ ...status.outputs, ...status.artifacts }));
+    }
+    const kept = jobsOf(world, flow)
+      .filter(({ key }) => !reopened.some((job) => job.key === key))
+      .flatMap(runsOf);
+    const replaced = jobsOf(world, old).filter(({ key }) => isRetry || reopened.some((job) => job.key === key));
+    for (const { metadata, spec } of replaced.flatMap(runsOf).filter((run) => !kept.includes(run))) {
+      discarded.add(metadata.uid).add(spec.workspace?.name);
+    }
+  }
+
+  /** Checks what a finished job has used, and what it offers to later jobs. */
+  function checkEnd(job: JobView): void {
+    const used = runsOf(job).flatMap(({ metadata, spec }) => [
+      metadata.uid,
+      spec.workspace?.name,
+      ...(spec.artifactInputs ?? []).map(({ ref }) => runUidOf(ref)),
+    ]);
+    const sources = [...used, ...Object.values(job.status.artifacts ?? {}).map(runUidOf)];
+    if (sources.length > 0)
+      check(
+        job.subject,
+        sources.filter((source) => discarded.has(source)),
+      );
+  }
+
+  return {
+    start({ request: { runUid, env } }) {
+      const [run, first] = [world.runOf(runUid), firstVariables.get(runUid)];
+      if (run?.spec.mode?.task?.shared === undefined) return;
+      if (first === undefined) firstVariables.set(runUid, env);
+      else
+        check(
+          `Run ${run.metadata.name}`,
+          Object.keys(env).filter((name) => !name.startsWith("GITHUB_") && env[name] !== first[name]),
+        );
+    },
+    change: onRunUpdate((flow, old) => {
+      noteDiscarded(flow, old);
+      if (![flow, ...jobsOf(world, flow)].some((each) => attemptOf(each) > 1)) return;
+      for (const job of jobsWithNewPhase(world, flow, old)) if (hasEnded(job.status.phase)) checkEnd(job);
+    }),
+  };
+}

@@ -1,0 +1,100 @@
+/** Guarantee 2: success means that all work is done, and `Skipped` means that the work never started. */
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { batches, runs, workflowRuns } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import type { Rule } from "../rules/rule.ts";
+import type { World } from "../world.ts";
+import { conditionValue } from "./conditions.ts";
+import {
+  allStepsOf,
+  attemptOf,
+  definitionOf,
+  dependenciesOf,
+  hasPassed,
+  isInProgress,
+  type JobView,
+  jobsOf,
+  jobsWithNewPhase,
+  onRunUpdate,
+  type StepView,
+  stepsOf,
+} from "./views.ts";
+
+export function resultRules(world: World): Rule {
+  /** The jobs that have started, by run and by attempt of the run. */
+  const started = new Set<string>();
+  const keyOf = (flow: WorkflowRun, { key }: JobView) => `${flow.metadata.uid} ${attemptOf(flow)} ${key}`;
+
+  const checkDone = (subject: string, unfinished: readonly string[]) =>
+    world.check("success means that all work is done", unfinished.length === 0, subject, unfinished.join(", "));
+
+  const describe = ({ subject, status }: JobView | StepView) => `${subject} is ${status.phase} ${status.reason}`;
+
+  /** Whether a job has passed, or would also be skipped in a run in which nothing fails or stops. */
+  function isDone(flow: WorkflowRun, job: JobView): boolean {
+    const { id, key, spec, status } = job;
+    if (hasPassed(status)) return true;
+    if (status.phase !== "Skipped" || key !== id) return false;
+    if (status.reason !== "ConditionNotMet" && status.reason !== "NeedsNotSucceeded") return false;
+    const dependencies = dependenciesOf(definitionOf(world, flow).jobs, id);
+    const success = dependencies.every((need) => flow.status?.jobs?.[need]?.phase !== "Skipped");
+    return conditionValue(spec.if, { success, failure: false, cancelled: false }) !== true;
+  }
+
+  function unfinishedSteps(parent: JobView | StepView): string[] {
+    return stepsOf(world, parent).flatMap((step) => {
+      const { spec, status } = step;
+      if (status.phase === "Succeeded") return unfinishedSteps(step);
+      const isExcluded =
+        status.reason === "ConditionNotMet" &&
+        conditionValue(spec.if, { success: true, failure: false, cancelled: false }) !== true;
+      return hasPassed(status) || isExcluded ? [] : [describe(step)];
+    });
+  }
+
+  function unfinishedWork(flow: WorkflowRun, job: JobView): string[] {
+    const { spec, status } = job;
+    if (job.isMatrix)
+      return jobsOf(world, flow)
+        .filter((each) => each.id === job.id && !isDone(flow, each))
+        .map(describe);
+    if (spec.steps !== undefined) return unfinishedSteps(job);
+    const child = spec.batch
+      ? world.lastVersion(batches, status.batchName ?? "")
+      : world.lastVersion(workflowRuns, status.workflowRunName ?? "");
+    return child?.status?.phase === "Succeeded" ? [] : [`its child is ${child?.status?.phase}`];
+  }
+
+  function checkEnd(flow: WorkflowRun, job: JobView): void {
+    const steps = allStepsOf(world, job);
+    if (job.status.phase === "Succeeded") checkDone(job.subject, unfinishedWork(flow, job));
+    for (const { subject, spec, status } of [job, ...steps].filter(({ status }) => status.continued)) {
+      world.check(
+        "only continue-on-error tolerates a failure",
+        Boolean(spec["continue-on-error"]),
+        subject,
+        `${status.reason}`,
+      );
+    }
+    if (job.status.phase === "Skipped") {
+      world.check("skipped work never started", !started.has(keyOf(flow, job)), job.subject, `${job.status.reason}`);
+    }
+    for (const { subject, status } of steps.filter(({ status }) => status.phase === "Skipped")) {
+      const attempts = world.lastVersion(runs, status.runName ?? "")?.status?.attempt ?? 0;
+      world.check("skipped work never started", attempts === 0, subject, `Run ${status.runName}`);
+    }
+  }
+
+  return {
+    change: onRunUpdate((flow, old) => {
+      for (const job of jobsWithNewPhase(world, flow, old)) {
+        if (isInProgress(job.status)) started.add(keyOf(flow, job));
+        if (hasEnded(job.status.phase)) checkEnd(flow, job);
+      }
+      if (flow.status?.phase !== "Succeeded" || old.status?.phase === "Succeeded") return;
+      const missing = Object.keys(definitionOf(world, flow).jobs).filter((id) => !flow.status?.jobs?.[id]);
+      const unfinished = jobsOf(world, flow).filter((job) => !isDone(flow, job));
+      checkDone(`WorkflowRun ${flow.metadata.name}`, [...missing, ...unfinished.map(describe)]);
+    }),
+  };
+}

@@ -1,0 +1,104 @@
+/** Guarantees 4, 5 and 6: which jobs a Retry repeats, which results it keeps, and which approvals it asks for again. */
+import { jsonEqual } from "#api/json.ts";
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { workflows } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import type { Rule } from "../rules/rule.ts";
+import type { World } from "../world.ts";
+import { canBeCleanupJob, conditionValue } from "./conditions.ts";
+import {
+  appliedBy,
+  attemptOf,
+  definitionOf,
+  dependenciesOf,
+  type JobView,
+  jobsOf,
+  onRunUpdate,
+  selects,
+  stepsOf,
+} from "./views.ts";
+
+export const retryRules = (world: World): Rule => ({
+  change: onRunUpdate((flow, old) => {
+    if (attemptOf(flow) > attemptOf(old)) checkRetry(world, flow, old);
+  }),
+});
+
+function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
+  const { retry = {} } = appliedBy(world, flow, old).find(({ action }) => action === "Retry") ?? {};
+  const { jobs, env } = definitionOf(world, flow);
+  const changed = changedInputs(definitionOf(world, flow), old, retry.inputs ?? {});
+  const mentionsInput = (part: unknown) =>
+    changed.some((name) => new RegExp(`inputs\\.${name}\\b|\\(inputs\\)`).test(JSON.stringify(part ?? "")));
+  const usesInput = (spec: JobSpec = {}) =>
+    mentionsInput(computationOf(spec)) || (spec.uses === undefined && mentionsInput(env));
+  const runsAgain = (id: string) => !hasEnded(flow.status?.jobs?.[id]?.phase);
+  /** Whether the job comes before a job that runs again and that is, or depends on, one of the given jobs. */
+  const precedes = (id: string, isChanged: (id: string) => boolean) =>
+    Object.keys(jobs).some((later) => {
+      const dependencies = dependenciesOf(jobs, later);
+      return runsAgain(later) && dependencies.includes(id) && [later, ...dependencies].some(isChanged);
+    });
+  const isSelected = (job: JobView) =>
+    retry.restartSuccessful === true &&
+    [undefined, ...stepsOf(world, job)].some((step) => selects(retry.nodeFieldSelector ?? "", job, step));
+  const details = JSON.stringify({ retry, changed, again: Object.keys(jobs).filter(runsAgain) });
+  const current = jobsOf(world, flow);
+
+  for (const job of jobsOf(world, old).filter(({ status }) => status.instances === undefined)) {
+    const { id, subject, spec, status } = job;
+    const successors = current.filter((each) => each.id === id && jsonEqual(each.status.matrix, status.matrix));
+    const kept = successors.find((each) => hasEnded(each.status.phase));
+    const isStale = usesInput(spec) || dependenciesOf(jobs, id).some(runsAgain);
+    const hasGate = status.phase === "Succeeded" && containsGate(world, spec);
+    if (hasGate && precedes(id, (other) => usesInput(jobs[other]))) {
+      world.check("an approval holds only for the approved inputs", kept === undefined, subject, details);
+    }
+    if (kept !== undefined) {
+      const isValid =
+        !isStale &&
+        !readsChangedStrategy(job, kept, old, flow) &&
+        successors.some((each) => jsonEqual(each.status, status));
+      world.check("a kept result is still valid", isValid, subject, details);
+    }
+    if (status.phase !== "Succeeded") continue;
+    const hasReason =
+      isStale ||
+      isSelected(job) ||
+      canBeCleanupJob(spec.if) ||
+      conditionValue(spec.if, { cancelled: false }) === false ||
+      (mentionsInput(spec.strategy) && (successors.length === 0 || JSON.stringify(spec).includes("strategy."))) ||
+      (hasGate && precedes(id, (other) => usesInput(jobs[other]) || mentionsInput(jobs[other]?.strategy)));
+    world.check("a successful job runs again only for a reason", kept !== undefined || hasReason, subject, details);
+  }
+}
+
+/** Returns the keys that determine the result of a job, or of one instance with given matrix values. */
+const computationOf = ({ strategy: _strategy, concurrency: _group, name: _name, ...rest }: JobSpec): JobSpec => rest;
+
+function changedInputs({ inputs, on }: WorkflowSpec, { spec, status }: WorkflowRun, given: object): string[] {
+  const triggers = Object.values(on ?? {}) as (Pick<WorkflowSpec, "inputs"> | null)[];
+  const declared = inputs ?? triggers.find((trigger) => trigger?.inputs)?.inputs;
+  const before: Record<string, unknown> = { ...spec.inputs, ...status?.inputs };
+  return Object.entries(given).flatMap(([name, value]) => {
+    const { type = "string", options, default: fallback } = declared?.[name] ?? {};
+    const empty = { string: "", number: 0, boolean: false, choice: options?.[0] }[type];
+    return String(before[name] ?? fallback ?? empty) === String(value) ? [] : [name];
+  });
+}
+
+function readsChangedStrategy(job: JobView, kept: JobView, old: WorkflowRun, flow: WorkflowRun): boolean {
+  const text = JSON.stringify(computationOf(job.spec));
+  const [before, after] = [old, flow].map(({ status }) => status?.jobs?.[job.id]?.instances);
+  return (
+    (text.includes("strategy.job-index") && job.key !== kept.key) ||
+    (text.includes("strategy.job-total") && after !== undefined && before !== after)
+  );
+}
+
+function containsGate(world: World, { steps = [], uses = "" }: JobSpec): boolean {
+  const called = Object.values(world.lastVersion(workflows, uses)?.spec.jobs ?? {});
+  return steps.some(({ suspend }) => suspend !== undefined) || called.some((job) => containsGate(world, job));
+}

@@ -1,0 +1,96 @@
+/** Guarantee 3: every timeout fires on time, also while its run is suspended. */
+import { parseDuration } from "#api/duration.ts";
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { parseTime } from "#api/time.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import type { Rule } from "../rules/rule.ts";
+import { maxSkewMs, type World } from "../world.ts";
+import { allStepsOf, attemptOf, type JobView, jobsOf, onRunUpdate, ownerOf, type StepView } from "./views.ts";
+
+/** How far a timeout may be off, in milliseconds. It allows for two wrong clocks and for the latency of requests. */
+export const toleranceMs = 2 * maxSkewMs + 1000;
+
+interface Deadline {
+  readonly subject: string;
+  /** Milliseconds since the epoch. */
+  readonly at: number;
+  /** Whether the work continues and has not been asked to stop. */
+  readonly isPending: boolean;
+  readonly hasFired: boolean;
+}
+
+/** `timeout-minutes` is rounded up to whole seconds. */
+function timeoutMsOf(spec: Pick<JobSpec, "timeout" | "timeout-minutes">): number | undefined {
+  const minutes = spec["timeout-minutes"];
+  return minutes === undefined ? parseDuration(spec.timeout) : Math.ceil(minutes * 60) * 1000;
+}
+
+function deadline(start: string | undefined, ms: number | undefined, state: Omit<Deadline, "at">): Deadline[] {
+  const from = parseTime(start);
+  return from === undefined || ms === undefined ? [] : [{ ...state, at: from + ms }];
+}
+
+/** Returns the deadlines that the controller enforces: those of a run, its jobs, its gates and its steps that use Actions. */
+export function deadlinesOf(world: World, flow: WorkflowRun): Deadline[] {
+  const { metadata, spec, status } = flow;
+  const hasFired = status?.reason === "TimedOut";
+  const isPending = !hasEnded(status?.phase) && !hasFired && status?.shutdown !== "Terminate";
+  const jobs = jobsOf(world, flow).filter(({ isMatrix }) => !isMatrix);
+  const steps = jobs.flatMap((job) => allStepsOf(world, job));
+  return [
+    ...deadline(status?.startTime, timeoutMsOf(spec), { subject: `WorkflowRun ${metadata.name}`, isPending, hasFired }),
+    ...[...jobs, ...steps.filter((step) => step.spec.uses !== undefined)].flatMap(workDeadline),
+    ...steps.flatMap(gateDeadline),
+  ];
+}
+
+const workDeadline = ({ subject, spec, status }: JobView | StepView): Deadline[] =>
+  deadline(status.startTime, timeoutMsOf(spec), {
+    subject,
+    isPending: status.phase === "Running" || status.phase === "Suspended",
+    // A running job also shows the reason of its current step.
+    hasFired:
+      status.reason === "Timeout" &&
+      `${status.message}`.startsWith(`the ${"steps" in spec ? "job" : "step"} took longer`),
+  });
+
+const gateDeadline = ({ subject, spec, status }: StepView): Deadline[] =>
+  deadline(status.startTime, parseDuration(spec.suspend?.duration), {
+    subject,
+    isPending: status.phase === "Suspended",
+    hasFired: status.reason === "ApprovalTimedOut",
+  });
+
+/** A controller that is down cannot be punctual. In worlds with such faults, `progress.ts` checks that timeouts fire eventually. */
+export function timeoutRules(world: World): Rule {
+  function checkNotLate({ subject, at }: Deadline): void {
+    const lateMs = world.clock.now() - at;
+    if (lateMs < 0 || world.faults.hasDisturbedControlPlane) return;
+    world.check("a timeout does not fire late", lateMs <= toleranceMs, subject, `${lateMs} ms late`);
+  }
+
+  return {
+    change: onRunUpdate((flow, old) => {
+      if (attemptOf(flow) > attemptOf(old)) return;
+      const current = deadlinesOf(world, flow);
+      for (const before of deadlinesOf(world, old).filter(({ isPending }) => isPending)) {
+        checkNotLate(before);
+        if (!current.some(({ subject, hasFired }) => subject === before.subject && hasFired)) continue;
+        const earlyMs = before.at - world.clock.now();
+        world.check("a timeout does not fire early", earlyMs <= toleranceMs, before.subject, `${earlyMs} ms early`);
+      }
+    }),
+    // The agent enforces the timeout of a script, so the step's Run has to have that timeout.
+    start({ request }) {
+      const run = world.runOf(request.runUid);
+      const flow = run && ownerOf(world, run);
+      const steps = flow ? jobsOf(world, flow).flatMap((job) => allStepsOf(world, job)) : [];
+      const step = steps.find(({ status }) => status.runName === run?.metadata.name);
+      const ms = step && timeoutMsOf(step.spec);
+      if (step === undefined || ms === undefined) return;
+      const timeout = run?.spec.timeout;
+      world.check("a step's Run has the step's timeout", parseDuration(timeout) === ms, step.subject, `${timeout}`);
+    },
+  };
+}

@@ -1,0 +1,128 @@
+/** Pairs the statuses of a WorkflowRun with the definitions that its author wrote. */
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
+import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { actions, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import type { Change } from "#apiserver/index.ts";
+import { resourceOf, type World } from "../world.ts";
+
+export interface JobView {
+  /** The key in `status.jobs`, which is `JOB.INDEX` for an instance of a matrix. */
+  readonly key: string;
+  readonly id: string;
+  readonly subject: string;
+  readonly spec: JobSpec;
+  readonly status: JobStatus;
+  /** Whether the status summarizes the instances of a matrix. */
+  readonly isMatrix: boolean;
+}
+
+export interface StepView {
+  readonly subject: string;
+  readonly spec: StepSpec;
+  readonly status: StepStatus;
+}
+
+export const isInProgress = ({ phase }: { readonly phase: string }): boolean =>
+  phase === "Running" || phase === "Suspended" || phase === "Stopping";
+
+export const hasPassed = ({ phase, continued }: JobStatus | StepStatus): boolean =>
+  phase === "Succeeded" || (phase === "Failed" && continued === true);
+
+export const attemptOf = ({ status }: Pick<WorkflowRun, "status"> | JobView): number => status?.attempt ?? 1;
+
+export const needsOf = (job: JobSpec | undefined): string[] => [job?.needs ?? []].flat();
+
+/** Returns the direct and indirect dependencies of a job. */
+export const dependenciesOf = (jobs: WorkflowSpec["jobs"], id: string): string[] => [
+  ...new Set(needsOf(jobs[id]).flatMap((need) => [need, ...dependenciesOf(jobs, need)])),
+];
+
+/** Simulated users never edit the jobs of a Workflow, so its last version is the version that the run uses. */
+export const definitionOf = (world: World, { spec }: WorkflowRun): WorkflowSpec =>
+  world.lastVersion(workflows, spec.workflowRef?.name ?? "")?.spec ?? { jobs: spec.jobs ?? {} };
+
+export function jobsOf(world: World, flow: WorkflowRun): JobView[] {
+  const { jobs } = definitionOf(world, flow);
+  return Object.entries(flow.status?.jobs ?? {}).map(([key, status]) => {
+    const [id = key] = key.split(".");
+    const subject = `WorkflowRun ${flow.metadata.name} job ${key}`;
+    const spec = jobs[id];
+    if (spec === undefined) throw new Error(`${subject} has no definition`);
+    return { key, id, subject, spec, status, isMatrix: id === key && spec.strategy?.matrix !== undefined };
+  });
+}
+
+/** Returns the steps of a job, or of a step that uses an Action. */
+export function stepsOf(world: World, { subject, spec, status }: JobView | StepView): StepView[] {
+  const specs = "steps" in spec ? spec.steps : world.lastVersion(actions, spec.uses ?? "")?.spec.steps;
+  // A job with services has a setup step before the steps that its author wrote.
+  const added = (status.steps?.length ?? 0) - (specs?.length ?? 0);
+  return (status.steps ?? []).map((step, index) => ({
+    subject: `${subject} step ${step.name}`,
+    spec: specs?.[index - added] ?? {},
+    status: step,
+  }));
+}
+
+/** Returns the steps of a job, including the steps of its Actions. */
+export const allStepsOf = (world: World, job: JobView): StepView[] =>
+  stepsOf(world, job).flatMap((step) => [step, ...stepsOf(world, step)]);
+
+/** Returns the WorkflowRun that created an object, even after that run was deleted. */
+export function ownerOf(world: World, { metadata }: KubeObject): WorkflowRun | undefined {
+  const reference = metadata.ownerReferences?.find(({ kind }) => kind === workflowRuns.kind);
+  const owner = reference && world.lastVersion(workflowRuns, reference.name);
+  return owner?.metadata.uid === reference?.uid ? owner : undefined;
+}
+
+/** Returns a run, followed by the runs that called it. */
+export const withCallers = (world: World, flow: WorkflowRun | undefined): WorkflowRun[] =>
+  flow === undefined ? [] : [flow, ...withCallers(world, ownerOf(world, flow))];
+
+/** Whether a run or one of its callers is suspended. A run that is stopping ignores a suspension. */
+export function isSuspended(world: World, flow: WorkflowRun | undefined): boolean {
+  if (flow === undefined || flow.status?.phase === "Stopping") return false;
+  return flow.status?.suspended === true || isSuspended(world, ownerOf(world, flow));
+}
+
+/** Returns the WorkflowActions that a write has applied successfully. */
+export function appliedBy(world: World, flow: WorkflowRun, old: WorkflowRun): WorkflowActionSpec[] {
+  const known = new Set(old.status?.appliedActions?.map(({ uid }) => uid));
+  return (flow.status?.appliedActions ?? [])
+    .filter(({ uid, outcome }) => outcome === "Succeeded" && !known.has(uid))
+    .flatMap(({ name }) => world.lastVersion(workflowActions, name)?.spec ?? []);
+}
+
+/** Whether a `nodeFieldSelector` matches a job, or the given step of that job. */
+export function selects(selector: string, { id, key, status }: JobView, step?: StepView): boolean {
+  const fields: Record<string, string> = {
+    job: id,
+    name: step ? `${key}/${step.status.name}` : key,
+    step: step?.status.name ?? "",
+    displayName: step?.status.name ?? key,
+    phase: (step?.status ?? status).phase,
+    type: step === undefined ? "Job" : step.spec.suspend ? "Gate" : "Step",
+  };
+  return selector.split(",").every((term) => {
+    const [field = "", operator, value] = term.split(/(!=|==?)/);
+    const namesMatrix = field === "name" && step === undefined && value === id;
+    return (namesMatrix || fields[field] === value) !== (operator === "!=");
+  });
+}
+
+/** Returns a `change` hook that passes on the updates of WorkflowRuns. */
+export const onRunUpdate =
+  (check: (flow: WorkflowRun, old: WorkflowRun) => void) =>
+  ({ type, resource, object, previous }: Change): void => {
+    if (type !== "MODIFIED" || resource !== resourceOf(workflowRuns)) return;
+    check(object as unknown as WorkflowRun, previous as unknown as WorkflowRun);
+  };
+
+/** Returns the jobs whose phase a write has changed. A Retry only reopens jobs and renumbers instances, so it has none. */
+export const jobsWithNewPhase = (world: World, flow: WorkflowRun, old: WorkflowRun): JobView[] =>
+  attemptOf(flow) > attemptOf(old)
+    ? []
+    : jobsOf(world, flow).filter(({ key, status }) => status.phase !== old.status?.jobs?.[key]?.phase);
