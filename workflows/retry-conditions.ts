@@ -6,20 +6,18 @@ import { headValues, memberOf, progressOfNeeds } from "./values.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
 
-/**
- * Whether a job's condition makes it part of every Retry. This applies to a cleanup job that has started, and to a job whose
- * condition was decided by a Stop or a timeout.
- */
-export function joinsEveryRetry(job: JobPlan, jobs: Jobs, values: RunValues): boolean {
-  if (job.if?.asksStatus !== true) return false;
-  const status = memberOf(jobs, job.id);
-  const holdsWithoutStop = holds(job, jobs, values);
-  if (status?.reason === "ConditionNotMet") return holdsWithoutStop;
-  if (status?.reason === "LeftOut") return false;
+/** Whether the condition that skipped a job is true in the new attempt. Release 0.2.0 also recorded a Stop in this way. */
+export const isNoLongerExcluded = (job: JobPlan, jobs: Jobs, values: RunValues): boolean =>
+  memberOf(jobs, job.id)?.reason === "ConditionNotMet" && holds(job, jobs, values);
+
+/** Whether a job is a cleanup job that its condition did not exclude, or ran only because the run was stopping. */
+export function isCleanupJob(job: JobPlan, jobs: Jobs, values: RunValues): boolean {
+  const reason = memberOf(jobs, job.id)?.reason;
+  if (job.if?.asksStatus !== true || reason === "ConditionNotMet" || reason === "LeftOut") return false;
   const situations = [
     withAncestors(job, jobs, "Failed"),
     withAncestors(job, jobs, "Cancelled"),
-    ...(holdsWithoutStop ? [] : [jobs]),
+    ...(holds(job, jobs, values) ? [] : [jobs]),
   ];
   return situations.some((each) => holds(job, each, values, "Stopped") || holds(job, each, values, "TimedOut"));
 }

@@ -9,7 +9,7 @@ import { matrixUsesInputs, usesInputs, usesStrategy } from "./input-use.ts";
 import { instanceKey, instancesOf } from "./matrix.ts";
 import { matchesNode, type NodeFieldSelector } from "./node-field-selector.ts";
 import { hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
-import { joinsEveryRetry } from "./retry-conditions.ts";
+import { isCleanupJob, isNoLongerExcluded } from "./retry-conditions.ts";
 import { stepKind } from "./steps/kinds.ts";
 import { headValues, memberOf } from "./values.ts";
 
@@ -57,8 +57,9 @@ export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): R
     else if (rerun !== undefined) set.set(id, rerun);
   }
   for (const id of outdatedApprovals(plan, jobs, choice.changed)) set.set(id, "all");
-  if (set.size > 0)
-    for (const [id, job] of plan.jobs) if (joinsEveryRetry(job, jobs, choice.values)) set.set(id, "all");
+  const joinsEveryRetry = (job: JobPlan) =>
+    isCleanupJob(job, jobs, choice.values) || isNoLongerExcluded(job, jobs, choice.values);
+  if (set.size > 0) for (const job of plan.jobs.values().filter(joinsEveryRetry)) set.set(job.id, "all");
   // Every job comes after those that it needs.
   for (const [id, job] of plan.jobs) if (dependsOnRerun(job, set)) set.set(id, "all");
   const error = [...wrong].find(([id]) => set.get(id) !== "all");
@@ -139,7 +140,7 @@ function isChosen(job: JobPlan, id: string, jobs: Jobs, choice: RetryChoice): bo
   const isOpen =
     status?.reason === "NeedsNotSucceeded"
       ? job.ancestors.some((ancestor) => hasWorkLeft(memberOf(jobs, ancestor)))
-      : hasWorkLeft(status);
+      : hasWorkLeft(status) || isNoLongerExcluded(job, jobs, choice.values);
   if (selector === undefined) return isOpen;
   const phase = status?.phase ?? "Waiting";
   const base = { job: job.id, phase };
