@@ -120,6 +120,12 @@ test.each(["TypeScript", "sync Python"] as const)("%s uses the archive on both r
         "pushing to a=b,c",
         "style is fine",
       ]);
+      const jobs = { wait: { "runs-on": "bash", steps: [{ name: "gate", suspend: {} }] } };
+      await cluster.create(workflowRuns, { metadata: { name: "unfinished", namespace }, spec: { jobs } });
+      await cluster.until(workflowRuns, "unfinished", ({ status }) => status?.jobs !== undefined);
+      await client.deleteWorkflowRun("unfinished");
+      expect(await client.getWorkflowRun("unfinished")).toMatchObject({ phase: "Failed", fromArchive: true });
+      await client.deleteArchivedWorkflowRun("unfinished");
     } else {
       const { run } = await client.retryWorkflowRun(uid);
       expect(run).toMatchObject({ name: "nightly", fromArchive: false, uid: expect.not.stringMatching(uid) });
