@@ -33,6 +33,15 @@ export function manifestElements(root: string): Element[] {
   return [...kinds, ...values];
 }
 
+/** Like {@link manifestElements} for this checkout, with the fields of step statuses. */
+export function currentManifestElements(): Element[] {
+  return [
+    ...manifestElements("."),
+    // The CRD leaves the status of steps open, which would hide the removal of a field.
+    ...schemaElements("WorkflowRun status jobs * steps", JobStatus.properties.steps as Schema),
+  ];
+}
+
 function commandElements(path: string, command: Command): Element[] {
   const flags = command.options.map(({ long, short, required, mandatory, argChoices, defaultValue }): Element[] => [
     [
@@ -107,9 +116,7 @@ function aggregatedElements(): Element[] {
 
 export async function readSurface(): Promise<Element[]> {
   const elements = [
-    ...manifestElements("."),
-    // The CRD leaves the status of steps open, which would hide the removal of a field.
-    ...schemaElements("WorkflowRun status jobs * steps", JobStatus.properties.steps as Schema),
+    ...currentManifestElements(),
     ...["typescript", "python"].flatMap((sdk) => sdkElements(readFileSync(`docs/reference/${sdk}-sdk.md`, "utf8"))),
     ...commandElements(
       "krt",

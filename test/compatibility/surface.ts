@@ -87,4 +87,10 @@ export const harmless: readonly string[] = [
   ...["Batch", "Function", "PersistentWorkspace", "Run", "WorkflowAction", "WorkflowRun"].map(
     (kind) => `${kind} status: default was {"phase":"Pending"}, and is {"phase":"Pending","observedGeneration":-1}`,
   ),
+  // The CRD of 14d9c59 has no schema for steps, but only the controller writes them, and always as such a list.
+  ...[
+    "open was true, and is undefined",
+    'type was undefined, and is "array"',
+    "maxItems was undefined, and is 128",
+  ].map((change) => `WorkflowRun status jobs * steps: ${change}`),
 ];

@@ -8,7 +8,7 @@ import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
 import { connect } from "#sdk/index.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
-import { manifestElements } from "#test/compatibility/read-surface.ts";
+import { currentManifestElements, manifestElements } from "#test/compatibility/read-surface.ts";
 import { breakingChanges, harmless } from "#test/compatibility/surface.ts";
 import { bashRun, bashRuntime, claim, namespace } from "#test/integration/support/cluster.ts";
 import { ServerProcess } from "#test/integration/support/server-process.ts";
@@ -26,7 +26,7 @@ describe.each(releases)("compatibility with $commit", ({ commit, hasAddOns, hasS
   }, 600_000);
 
   test("every field and every chart value still exists and accepts the same values", () => {
-    const changes = breakingChanges(manifestElements(checkout), manifestElements("."));
+    const changes = breakingChanges(manifestElements(checkout), currentManifestElements());
     expect(changes.filter((change) => !harmless.includes(change))).toEqual([]);
   });
 
