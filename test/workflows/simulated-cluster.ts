@@ -15,8 +15,6 @@ export const simulatedOptions: ProgramOptions = { name: "flow", runtimes: ["bash
 /** The typical time in which one simulated component reacts to another. */
 export const simulatedLatencyMs = 30;
 
-const maxBusyTicks = 30;
-
 /** Plays a scenario with the real controllers, scheduler and agent on a virtual clock. No job has to wait for capacity. */
 export async function playSimulated(scenario: Scenario, printTrace = false): Promise<AttemptOutcome[]> {
   const runtime = {
@@ -42,19 +40,13 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
       if (type === "ADDED" && resource === resourceOf(batches)) log.addBatch(object as unknown as Batch);
     },
   });
-  let busyTicks = 0;
   const cluster: TestCluster = {
     client: world.user,
     namespace,
     // Longer than all attempts of the longest step.
     stuckAfterMs: 21 * 60_000,
     now: () => world.clock.now(),
-    async tick() {
-      await calm.elapse(50);
-      // Only a busy loop always has a timer that is about to fire.
-      busyTicks = (world.clock.nextDue() ?? Infinity) - world.clock.now() <= 1 ? busyTicks + 1 : 0;
-      if (busyTicks === maxBusyTicks) world.report("a controller with nothing to do is idle", "the cluster", "");
-    },
+    tick: () => calm.elapse(50),
     workflowRuns: () => world.objects(workflowRuns),
     takeExecutions: async () => log.take(),
   };

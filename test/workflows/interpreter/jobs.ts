@@ -64,7 +64,7 @@ function* runJob(run: RunState, id: string, job: JobSpec): Task<JobResult> {
     () => run.isStopping() && !runsAfterStop,
     cleanupLimit(run, run.hasTimedOut),
   );
-  if (runsNormally) yield canStartWork(run);
+  if (runsNormally && !job.strategy) yield canStartWork(run);
   if (isCancelled()) return { phase: "Skipped", isInterrupted: runsNormally || run.isTerminated() };
   if (!run.isStopping() && !runsNormally) return { phase: "Skipped" };
   if (run.isStopping()) run.applied.add(`job: cleans up after ${run.hasTimedOut() ? "the run's timeout" : "a Stop"}`);
@@ -109,7 +109,9 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
         ? "Cancelled"
         : "Failed"
       : "Succeeded";
-  const outputs = Object.assign({}, ...instances.map((instance) => instance.outputs));
+  // As on GitHub, the last value that is not empty wins.
+  const values = instances.flatMap((instance) => Object.entries(instance.outputs ?? {}));
+  const outputs = Object.fromEntries([...values, ...values.filter(([, value]) => value !== "")]);
   return { phase, instances, outputs, isFinal: instances.some((instance) => instance.isFinal) };
 }
 

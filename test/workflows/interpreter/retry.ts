@@ -59,6 +59,7 @@ export function applyRetry(
   const isSelected = (id: string, result: JobResult, index?: number) => {
     const { nodeFieldSelector = "type=Job", restartSuccessful = false } = retry;
     if (!["type=Job", `job=${id}`, `name=${id}`, `name=${id}.${index}`].includes(nodeFieldSelector)) return false;
+    if (result.isTolerated && retry.nodeFieldSelector) return true;
     return restartSuccessful || conclusionOf(result) !== "success";
   };
   const selected = (retry.restartSuccessful ? ids : candidates).filter((id) =>
