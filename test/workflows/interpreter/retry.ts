@@ -59,7 +59,6 @@ export function applyRetry(
   const isSelected = (id: string, result: JobResult, index?: number) => {
     const { nodeFieldSelector = "type=Job", restartSuccessful = false } = retry;
     if (!["type=Job", `job=${id}`, `name=${id}`, `name=${id}.${index}`].includes(nodeFieldSelector)) return false;
-    if (result.isTolerated && retry.nodeFieldSelector) return true;
     return restartSuccessful || conclusionOf(result) !== "success";
   };
   const selected = (retry.restartSuccessful ? ids : candidates).filter((id) =>
@@ -68,7 +67,7 @@ export function applyRetry(
     ),
   );
   const requested = [...selected, ...changed, ...recomputed];
-  if ((retry.nodeFieldSelector ? selected : requested).length === 0) return undefined;
+  if (requested.length === 0) return undefined;
 
   const cleanup = candidates.filter((id) => resultOf(id).ranForStop || isCleanupJob(current, specOf(id)));
   const dependents = dependentsOf([...requested, ...gated, ...cleanup]);
