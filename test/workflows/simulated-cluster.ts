@@ -34,7 +34,7 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
   world.addRules({
     start({ request, script }) {
       const run = world.runOf(request.runUid);
-      if (run) log.addScript(run, script.outputs.saw ?? "");
+      if (run && !run.spec.mode?.task?.chunk) log.addScript(run, script.outputs.saw ?? "");
     },
     change({ type, resource, object }) {
       if (type === "ADDED" && resource === resourceOf(batches)) log.addBatch(object as unknown as Batch);
