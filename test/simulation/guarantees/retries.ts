@@ -67,6 +67,8 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
     const hasReason =
       isStale ||
       isSelected(job) ||
+      // A matrix whose condition no longer holds is reopened only to be skipped as a whole.
+      (job.key !== id && /(?<!!\()run\.attempt == 1/.test(String(spec.if))) ||
       canBeCleanupJob(spec.if) ||
       conditionValue(spec.if, { cancelled: false }) === false ||
       (mentionsInput(spec.strategy) && (successors.length === 0 || JSON.stringify(spec).includes("strategy."))) ||
