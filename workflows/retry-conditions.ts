@@ -10,6 +10,12 @@ type Jobs = Readonly<Record<string, JobStatus>>;
 export const isNoLongerExcluded = (job: JobPlan, jobs: Jobs, values: RunValues): boolean =>
   memberOf(jobs, job.id)?.reason === "ConditionNotMet" && holds(job, jobs, values);
 
+/** Whether a job's condition is false in the new attempt, in which the other failures no longer set `run.reason`. */
+export function isNowExcluded(job: JobPlan, jobs: Jobs, values: RunValues): boolean {
+  const ancestors = Object.fromEntries(Object.entries(jobs).filter(([id]) => job.ancestors.includes(id)));
+  return job.if !== undefined && !holds(job, ancestors, values);
+}
+
 /** Whether a job is a cleanup job that its condition did not exclude, or ran only because the run was stopping. */
 export function isCleanupJob(job: JobPlan, jobs: Jobs, values: RunValues): boolean {
   const reason = memberOf(jobs, job.id)?.reason;

@@ -9,7 +9,7 @@ import { matrixUsesInputs, usesInputs, usesStrategy } from "./input-use.ts";
 import { instanceKey, instancesOf } from "./matrix.ts";
 import { matchesNode, type NodeFieldSelector } from "./node-field-selector.ts";
 import { hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
-import { isCleanupJob, isNoLongerExcluded } from "./retry-conditions.ts";
+import { isCleanupJob, isNoLongerExcluded, isNowExcluded } from "./retry-conditions.ts";
 import { stepKind } from "./steps/kinds.ts";
 import { headValues, memberOf } from "./values.ts";
 
@@ -54,7 +54,8 @@ export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): R
   for (const [id, job] of plan.jobs) {
     const rerun = chosenOf(plan, job, jobs, choice);
     if (typeof rerun === "object" && "error" in rerun) wrong.set(id, rerun.error);
-    else if (rerun !== undefined) set.set(id, rerun);
+    // An excluded matrix is skipped as a whole. It would succeed if only its failed instances were skipped.
+    else if (rerun !== undefined) set.set(id, isNowExcluded(job, jobs, choice.values) ? "all" : rerun);
   }
   for (const id of outdatedApprovals(plan, jobs, choice.changed)) set.set(id, "all");
   const joinsEveryRetry = (job: JobPlan) =>

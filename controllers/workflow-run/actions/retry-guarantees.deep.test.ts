@@ -88,6 +88,13 @@ test.each([1, 2])("a matrix with max-parallel %i fails until the instances that 
   expect(await retried()).toBe("test.1 and deploy");
 });
 
+test("a failed matrix whose condition has become false is skipped, and does not release the next job", async () => {
+  await start({ test: work({ ...regions, if: "run.attempt == 1" }), deploy: work({ needs: ["test"] }) });
+  await fail("test.0");
+  await retried();
+  expect((await world.status("ci")).jobs).toMatchObject({ test: { phase: "Skipped" }, deploy: { phase: "Skipped" } });
+});
+
 test("other inputs reopen the gates before every affected job, and no other gates", async () => {
   await start({
     approve: gate(),
