@@ -244,8 +244,8 @@ function isEmptyWhenMissing([context = "", name, outputs, key]: readonly string[
   if (outputs !== "outputs" || key === undefined || name === undefined) return false;
   const members = values[context];
   if (typeof members !== "object" || members === null || !Object.hasOwn(members, name)) return false;
-  const { outcome, result = outcome } = Reflect.get(members, name) as { outcome?: unknown; result?: unknown };
-  return typeof result === "string" && result !== "success";
+  const { result, outcome = result } = Reflect.get(members, name) as { outcome?: unknown; result?: unknown };
+  return typeof outcome === "string" && outcome !== "success";
 }
 
 function member(value: unknown, name: string, parent: string): unknown {
