@@ -68,7 +68,7 @@ function fromJson(text: unknown): unknown {
 function lookUp(path: string, contexts: Contexts): unknown {
   const read = (keys: string[]) => keys.reduce<unknown>((value, key) => Reflect.get(Object(value), key), contexts);
   const keys = path.split(".");
-  return read(keys) ?? (read([...keys.slice(0, 2), "outcome"]) === "success" ? undefined : "");
+  return read(keys) ?? (read([...keys.slice(0, 2), "hasAllOutputs"]) ? undefined : "");
 }
 
 export const hasStatusFunction = (condition: unknown): boolean => /\w\(\)/.test(String(condition));

@@ -149,7 +149,7 @@ function* runInGroup(instance: Instance): Task<JobResult> {
 
 function* runAttempts(instance: Instance): Task<JobResult> {
   const { run, job, isCancelled } = instance;
-  if (!hasInputs(instance)) return { phase: "Failed" };
+  if (!hasInputs(instance)) return isCancelled() ? interrupted : { phase: "Failed" };
   for (let failures = 0; ; failures++) {
     const attempt = instance.countAttempt(failures);
     if (failures > 0) yield anyOf(isCancelled, run.time.after(backoffOf(job.retry, failures)));
@@ -158,5 +158,8 @@ function* runAttempts(instance: Instance): Task<JobResult> {
     if (result.phase !== "Failed" || failures + 1 >= (job.retry?.attempts ?? 1) || isCancelled()) return result;
     run.applied.add(result.isFinal ? "job: no retry after a decision" : "job: retry");
     if (result.isFinal) return result;
+// The next attempt is not queued during a suspension.
+yield anyOf(canStartWork(run), isCancelled);
+if (isCancelled()) return result;
   }
 }

@@ -2,8 +2,9 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Program } from "../generator/program.ts";
 import type { RetrySpec } from "../generator/retry.ts";
-import { holds, tryEvaluate } from "./expressions.ts";
+import { hasStatusFunction, holds, tryEvaluate } from "./expressions.ts";
 import { jobStatus } from "./jobs.ts";
+import { downloadsOf, findDownloads } from "./script.ts";
 import {
   conclusionOf,
   dependenciesOf,
@@ -18,7 +19,7 @@ import {
 } from "./state.ts";
 import { declarationsOf, expandMatrix, resolveInputs } from "./values.ts";
 
-/** Returns the state in which the next attempt starts, or undefined if there is nothing to retry. */
+/** Returns the state in which the next attempt starts, or undefined if the Retry is rejected. */
 export function applyRetry(
   program: Program,
   old: StoredRun,
@@ -36,10 +37,11 @@ export function applyRetry(
   const dependentsOf = (others: readonly string[]) =>
     ids.filter((id) => dependenciesOf(workflow, id).some((need) => others.includes(need)));
 
-  const isExcluded = (id: string) =>
+  const isWanted = (id: string) => holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
+const isExcluded = (id: string) =>
     resultOf(id).phase === "Skipped" &&
     !dependenciesOf(workflow, id).map(resultOf).some(isUnfinished) &&
-    !holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
+    !isWanted(id);
   const candidates = ids.filter((id) => !isExcluded(id));
 
   const changedInputs = Object.keys(inputs).filter((name) => inputs[name] !== old.inputs[name]);
@@ -69,7 +71,8 @@ export function applyRetry(
   const requested = [...selected, ...changed, ...recomputed];
   if (requested.length === 0) return undefined;
 
-  const cleanup = candidates.filter((id) => resultOf(id).ranForStop || isCleanupJob(current, specOf(id)));
+  const isNewlyWanted = (id: string) => resultOf(id).phase === "Skipped" && !resultOf(id).isInterrupted && isWanted(id);
+const cleanup = candidates.filter((id) => isNewlyWanted(id) || resultOf(id).ranForStop || isCleanupJob(current, specOf(id)));
   const dependents = dependentsOf([...requested, ...gated, ...cleanup]);
   for (const [cause, jobs] of Object.entries({ selected, changed, recomputed, gated, cleanup, dependents })) {
     if (jobs.length > 0) applied.add(`Retry: reruns jobs (${cause})`);
@@ -88,14 +91,13 @@ export function applyRetry(
         if (isSelected(id, instance, index)) continue;
         if (
           recomputed.includes(id) &&
-          (conclusionOf(instance) !== "success" || usesChangedStrategy(current, id, index))
-        )
-          continue;
+          usesChangedStrategy(current, id, index)) continue;
         next.keptInstances.set(instanceKey(id, instance.matrix), instance);
       }
     }
   }
-  if (next.jobs.size > 0) applied.add("Retry: keeps a job");
+  if (lacksKeptArtifact(next)) return undefined;
+if (next.jobs.size > 0) applied.add("Retry: keeps a job");
   if (next.keptInstances.size > 0) applied.add("Retry: keeps an instance");
   return next;
 }
@@ -109,6 +111,17 @@ function isCleanupJob(run: StoredRun, job: JobSpec): boolean {
       cancelled: true,
     });
   });
+}
+
+/** Reports whether a job that would start names an artifact that a kept job cannot provide. */
+function lacksKeptArtifact(run: StoredRun): boolean {
+const reruns = Object.entries(run.workflow.jobs).filter(([id]) => !run.jobs.has(id));
+return reruns.some(([, job]) => downloadsOf(job).some(({ from }) => {
+const [, id = "", , name] = from.split(".");
+const producer = run.jobs.get(id);
+if (!producer || !name || (conclusionOf(producer) !== "success" && !hasStatusFunction(job.if))) return false;
+return tryEvaluate(() => findDownloads(run, [{ from, path: "" }])) === undefined;
+}));
 }
 
 function hasGate(program: Program, { uses = "", steps = [] }: JobSpec): boolean {

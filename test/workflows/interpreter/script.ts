@@ -1,5 +1,5 @@
 import { matchesGlob } from "node:path";
-import type { StepSpec } from "#api/kinds/job.ts";
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { readScript } from "#test/simulation/script.ts";
 import { describeExecution } from "../facts.ts";
 import { EvaluationError, render, tryEvaluate } from "./expressions.ts";
@@ -15,7 +15,8 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
   const overrides = Object.entries(workspace.variables).filter(([name]) => !scope.stepEnv.includes(name));
   const env = { ...scope.env, ...Object.fromEntries(overrides) };
   const downloads = scope.downloads.splice(0);
-  if (workspace.isPodStarting) yield anyOf(isCancelled, time.latency(20));
+  if (downloads.length > 0) applied.add("step: downloads an artifact");
+if (workspace.isPodStarting) yield anyOf(isCancelled, time.latency(20));
   workspace.isPodStarting = false;
   for (let attempt = 1; ; attempt++) {
     yield time.latency();
@@ -40,8 +41,10 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
   }
 }
 
+export const downloadsOf = ({ batch, steps = [] }: JobSpec) => batch?.itemsFrom ? [{ from: batch.itemsFrom, path: "" }] : steps.flatMap(({ artifacts = [] }) => artifacts);
+
 /** Returns `PATH=PRODUCER` for each artifact that a step receives. */
-export function findDownloads(run: RunState, downloads: NonNullable<StepSpec["artifacts"]>): string[] {
+export function findDownloads(run: Pick<RunState, "jobs">, downloads: NonNullable<StepSpec["artifacts"]>): string[] {
   return downloads.flatMap(({ from, pattern = "*", path }) => {
     const [, id = "", , name] = from.split(".");
     const job = run.jobs.get(id);
@@ -51,7 +54,7 @@ export function findDownloads(run: RunState, downloads: NonNullable<StepSpec["ar
     if (name !== undefined && (job?.phase !== "Succeeded" || found.length === 0))
       throw new EvaluationError(`${from} is missing`);
     if (new Map(found).size < found.length) throw new EvaluationError(`${from} is ambiguous`);
-    if (found.length > 0) run.applied.add("step: downloads an artifact");
+    
     return found.map(([stored, producer]) => `${name === undefined ? `${path}/${stored}` : path}=${producer}`);
   });
 }

@@ -122,10 +122,12 @@ export const conclusionOf = ({ phase, isTolerated }: Result) =>
   phase === "Failed" && isTolerated ? "success" : outcomes[phase];
 
 /** Returns the `steps`, `needs` or `jobs` context. */
-export function resultsContext(results: Iterable<readonly [string, Result]>): Contexts {
+export function resultsContext(results: Iterable<readonly [string, JobResult]>): Contexts {
   const entries = [...results].map(([id, result]) => {
     const conclusion = conclusionOf(result);
-    return [id, { outputs: result.outputs, outcome: outcomes[result.phase], conclusion, result: conclusion }];
+    const { outputs, phase, instances = [result] } = result;
+    const hasAllOutputs = instances.every((instance) => instance.phase === "Succeeded");
+    return [id, { outputs, hasAllOutputs, outcome: outcomes[phase], conclusion, result: conclusion }];
   });
   return Object.fromEntries(entries);
 }

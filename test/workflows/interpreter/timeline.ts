@@ -88,7 +88,7 @@ export function timeoutOf(spec: {
   readonly timeout?: string;
   readonly "timeout-minutes"?: number;
 }): number | undefined {
-  return spec["timeout-minutes"] === undefined ? toMs(spec.timeout) : spec["timeout-minutes"] * 60_000;
+  return spec["timeout-minutes"] === undefined ? toMs(spec.timeout) : Math.ceil(spec["timeout-minutes"] * 60) * 1000;
 }
 
 /** Returns the delay after the given number of failed attempts. */

@@ -2,7 +2,7 @@
 import type { JobBatch, JobSpec } from "#api/kinds/job.ts";
 import { failsAlways } from "#test/simulation/item-worker.ts";
 import { type Contexts, renderAll, type Strings, tryEvaluate } from "./expressions.ts";
-import { findDownloads } from "./script.ts";
+import { downloadsOf, findDownloads } from "./script.ts";
 import { canStartWork, type JobResult, newRunState, type RunState, required } from "./state.ts";
 import { runSteps } from "./steps.ts";
 import { anyOf, never, type Predicate, type Task, timeoutOf } from "./timeline.ts";
@@ -23,8 +23,7 @@ export interface Instance {
 
 /** A job fails without an attempt if a value or an artifact that it needs is missing. */
 export function hasInputs({ run, job, contexts }: Instance): boolean {
-  const downloads = job.steps?.flatMap(({ artifacts = [] }) => artifacts) ?? [];
-  if (job.batch?.itemsFrom) downloads.push({ from: job.batch.itemsFrom, path: "" });
+  const downloads = downloadsOf(job);
   return (
     tryEvaluate(() => [findDownloads(run, downloads), renderAll({ ...job.env, ...job.with }, contexts)]) !== undefined
   );
