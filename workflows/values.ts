@@ -121,18 +121,19 @@ export function jobValues(
     const isCancelled = dialect !== undefined && status?.reason === "Superseded";
     const result = isCancelled ? "cancelled" : status && resultOf(status);
     if (result === undefined) return [];
-const value = { outputs: status?.outputs ?? {}, result };
-// The outcome makes missing outputs empty, as it does for a step. It is not enumerable, so `toJSON(needs)` omits it.
-if (dialect === undefined) Object.defineProperty(value, "outcome", { get: () => (hasToleratedFailure(jobs, id) ? "failure" : result) });
-return [[dialect?.idOf(id) ?? id, value] as const];
+    const value = { outputs: status?.outputs ?? {}, result };
+    // The outcome makes missing outputs empty, as it does for a step. It is not enumerable, so `toJSON(needs)` omits it.
+    if (dialect === undefined)
+      Object.defineProperty(value, "outcome", { get: () => (hasToleratedFailure(jobs, id) ? "failure" : result) });
+    return [[dialect?.idOf(id) ?? id, value] as const];
   });
   return Object.fromEntries(members);
 }
 
 /** Reports whether a job, or an instance of its matrix, failed with `continue-on-error`. */
 function hasToleratedFailure(jobs: Jobs, id: string): boolean {
-const { continued = false, instances = 0 } = memberOf(jobs, id) ?? {};
-return continued || Array.from({ length: instances }).some((_, index) => memberOf(jobs, `${id}.${index}`)?.continued);
+  const { continued = false, instances = 0 } = memberOf(jobs, id) ?? {};
+  return continued || Array.from({ length: instances }).some((_, index) => memberOf(jobs, `${id}.${index}`)?.continued);
 }
 
 /** Returns the values that a step can use from the finished steps before it. */

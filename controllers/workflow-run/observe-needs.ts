@@ -84,7 +84,8 @@ export const needsObservers = {
   CANCEL: ({ ending, context }: NeedsSeen) => ending && { ...ending, now: context.now },
   NEEDS_SEEN({ context: { job, jobs, instance, values, now } }: NeedsSeen) {
     const notSelected = values.dialect?.whyNotSelected(instance?.job ?? job.id);
-    const needs = job.needs.map((id) => (memberOf(jobs, id) ?? newJob()).phase);
+    // A Stop skips a waiting job at once, so a dependency can end before its own dependencies have.
+    const needs = job.ancestors.map((id) => (memberOf(jobs, id) ?? newJob()).phase);
     return { needs, ...(notSelected !== undefined && { notSelected }), now };
   },
   IF_EVALUATED: ({ context }: NeedsSeen) => observeIf(context, () => whyLeftOut(context)),

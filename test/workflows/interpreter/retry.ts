@@ -38,10 +38,8 @@ export function applyRetry(
     ids.filter((id) => dependenciesOf(workflow, id).some((need) => others.includes(need)));
 
   const isWanted = (id: string) => holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
-const isExcluded = (id: string) =>
-    resultOf(id).phase === "Skipped" &&
-    !dependenciesOf(workflow, id).map(resultOf).some(isUnfinished) &&
-    !isWanted(id);
+  const isExcluded = (id: string) =>
+    resultOf(id).phase === "Skipped" && !dependenciesOf(workflow, id).map(resultOf).some(isUnfinished) && !isWanted(id);
   const candidates = ids.filter((id) => !isExcluded(id));
 
   const changedInputs = Object.keys(inputs).filter((name) => inputs[name] !== old.inputs[name]);
@@ -72,7 +70,9 @@ const isExcluded = (id: string) =>
   if (requested.length === 0) return undefined;
 
   const isNewlyWanted = (id: string) => resultOf(id).phase === "Skipped" && !resultOf(id).isInterrupted && isWanted(id);
-const cleanup = candidates.filter((id) => isNewlyWanted(id) || resultOf(id).ranForStop || isCleanupJob(current, specOf(id)));
+  const cleanup = candidates.filter(
+    (id) => isNewlyWanted(id) || resultOf(id).ranForStop || isCleanupJob(current, specOf(id)),
+  );
   const dependents = dependentsOf([...requested, ...gated, ...cleanup]);
   for (const [cause, jobs] of Object.entries({ selected, changed, recomputed, gated, cleanup, dependents })) {
     if (jobs.length > 0) applied.add(`Retry: reruns jobs (${cause})`);
@@ -89,15 +89,13 @@ const cleanup = candidates.filter((id) => isNewlyWanted(id) || resultOf(id).ranF
     else {
       for (const [index, instance] of result.instances?.entries() ?? []) {
         if (isSelected(id, instance, index)) continue;
-        if (
-          recomputed.includes(id) &&
-          usesChangedStrategy(current, id, index)) continue;
+        if (recomputed.includes(id) && usesChangedStrategy(current, id, index)) continue;
         next.keptInstances.set(instanceKey(id, instance.matrix), instance);
       }
     }
   }
   if (lacksKeptArtifact(next)) return undefined;
-if (next.jobs.size > 0) applied.add("Retry: keeps a job");
+  if (next.jobs.size > 0) applied.add("Retry: keeps a job");
   if (next.keptInstances.size > 0) applied.add("Retry: keeps an instance");
   return next;
 }
@@ -115,13 +113,15 @@ function isCleanupJob(run: StoredRun, job: JobSpec): boolean {
 
 /** Reports whether a job that would start names an artifact that a kept job cannot provide. */
 function lacksKeptArtifact(run: StoredRun): boolean {
-const reruns = Object.entries(run.workflow.jobs).filter(([id]) => !run.jobs.has(id));
-return reruns.some(([, job]) => downloadsOf(job).some(({ from }) => {
-const [, id = "", , name] = from.split(".");
-const producer = run.jobs.get(id);
-if (!producer || !name || (conclusionOf(producer) !== "success" && !hasStatusFunction(job.if))) return false;
-return tryEvaluate(() => findDownloads(run, [{ from, path: "" }])) === undefined;
-}));
+  const reruns = Object.entries(run.workflow.jobs).filter(([id]) => !run.jobs.has(id));
+  return reruns.some(([, job]) =>
+    downloadsOf(job).some(({ from }) => {
+      const [, id = "", , name] = from.split(".");
+      const producer = run.jobs.get(id);
+      if (!producer || !name || (conclusionOf(producer) !== "success" && !hasStatusFunction(job.if))) return false;
+      return tryEvaluate(() => findDownloads(run, [{ from, path: "" }])) === undefined;
+    }),
+  );
 }
 
 function hasGate(program: Program, { uses = "", steps = [] }: JobSpec): boolean {

@@ -16,7 +16,7 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
   const env = { ...scope.env, ...Object.fromEntries(overrides) };
   const downloads = scope.downloads.splice(0);
   if (downloads.length > 0) applied.add("step: downloads an artifact");
-if (workspace.isPodStarting) yield anyOf(isCancelled, time.latency(20));
+  if (workspace.isPodStarting) yield anyOf(isCancelled, time.latency(20));
   workspace.isPodStarting = false;
   for (let attempt = 1; ; attempt++) {
     yield time.latency();
@@ -41,7 +41,8 @@ if (workspace.isPodStarting) yield anyOf(isCancelled, time.latency(20));
   }
 }
 
-export const downloadsOf = ({ batch, steps = [] }: JobSpec) => batch?.itemsFrom ? [{ from: batch.itemsFrom, path: "" }] : steps.flatMap(({ artifacts = [] }) => artifacts);
+export const downloadsOf = ({ batch, steps = [] }: JobSpec) =>
+  batch?.itemsFrom ? [{ from: batch.itemsFrom, path: "" }] : steps.flatMap(({ artifacts = [] }) => artifacts);
 
 /** Returns `PATH=PRODUCER` for each artifact that a step receives. */
 export function findDownloads(run: Pick<RunState, "jobs">, downloads: NonNullable<StepSpec["artifacts"]>): string[] {
@@ -54,7 +55,7 @@ export function findDownloads(run: Pick<RunState, "jobs">, downloads: NonNullabl
     if (name !== undefined && (job?.phase !== "Succeeded" || found.length === 0))
       throw new EvaluationError(`${from} is missing`);
     if (new Map(found).size < found.length) throw new EvaluationError(`${from} is ambiguous`);
-    
+
     return found.map(([stored, producer]) => `${name === undefined ? `${path}/${stored}` : path}=${producer}`);
   });
 }

@@ -49,7 +49,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
     const isWanted = () => !isAborted() && holds(step.if, contexts(), status());
     const canCleanUp = () => !step.suspend && Object.values(steps).some(({ phase }) => phase !== "Skipped");
     const isSkipped = () => !isWanted() || (isEnding() && !canCleanUp());
-    yield anyOf(canStartWork(run), isSkipped);
+    yield anyOf(canStartWork(run), () => !isEnding() && isSkipped());
     if (isSkipped()) {
       steps[id] = { phase: "Skipped" };
       continue;

@@ -42,7 +42,12 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
   const result = yield* runSteps({ ...scope, isAborted: run.isTerminated }, job.steps ?? []);
   if (hasTimedOut()) run.applied.add("job: times out");
   if (job.isolation === "Pod") run.applied.add("job: is isolated");
-  return { ...result, ...withOutputs(result.phase, job.outputs, result.contexts), artifacts: workspace.artifacts };
+  return {
+    ...result,
+    ...withOutputs(result.phase, job.outputs, result.contexts),
+    artifacts: workspace.artifacts,
+    hasTimedOut: hasTimedOut(),
+  };
 }
 
 function* runCall(
