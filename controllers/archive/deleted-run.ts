@@ -6,6 +6,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { interruptChildren } from "#archive/interrupted.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import { withHistory } from "#machines/history.ts";
+import { interruptJobs } from "#machines/interrupt.ts";
 import { step, type TakenTransition } from "#machines/lib/settle.ts";
 import {
   restoreWorkflowRun,
@@ -13,7 +14,6 @@ import {
   workflowRunMachine,
   workflowRunStatus,
 } from "#machines/workflow-run.ts";
-import { interruptJobs } from "#workflows/interrupt.ts";
 
 const message = "the WorkflowRun was deleted before it finished";
 

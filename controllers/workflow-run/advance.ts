@@ -7,6 +7,7 @@ import { finish, type Work } from "#api/work.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { type PassTime, passTime } from "#kube/pass-time.ts";
 import { withHistory } from "#machines/history.ts";
+import { interruptJobs } from "#machines/interrupt.ts";
 import { cancelReasons } from "#machines/job-status.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle, settling, step } from "#machines/lib/settle.ts";
@@ -18,7 +19,6 @@ import {
   workflowRunMachine,
   workflowRunStatus,
 } from "#machines/workflow-run.ts";
-import { interruptJobs } from "#workflows/interrupt.ts";
 import { drain } from "./actions/drain.ts";
 import { advanceJobs, type EffectOfJob, type Pass } from "./advance-jobs.ts";
 import { Budget, shortMessage } from "./budget.ts";

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { runs, workflowRuns, workflows } from "#api/resources.ts";
+import { actions, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
 
 let world: ActionWorld;
 beforeEach(async () => {
@@ -13,7 +13,13 @@ afterEach(() => world.stop());
 
 test("a run whose snapshot was deleted ends, and stops its steps and called runs", async () => {
   const { plane } = world;
-  await world.run("ci", { call: { uses: "inner" }, work: job(["s"]), later: job(["s"], { needs: ["work"] }) });
+  await plane.create(actions, { metadata: { name: "two", namespace }, spec: { steps: [step("a"), step("b")] } });
+  await world.run("ci", {
+    call: { uses: "inner" },
+    gate: job([], { steps: [{ suspend: {} }] }),
+    work: job([], { steps: [{ uses: "two" }], strategy: { matrix: { n: [1] } } }),
+    later: job(["s"], { needs: ["work"] }),
+  });
   await plane.elapse(2000);
   plane.stopControllers();
   const name = (await world.status("ci")).snapshotRef?.name ?? "";

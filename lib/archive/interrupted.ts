@@ -1,15 +1,17 @@
 /**
- * How the archive shows work that a deletion has interrupted. The statecharts cannot provide this, because they wait for reports
+ * How the archive shows Runs and Batches that a deletion has interrupted. The statecharts cannot provide this, because they wait for reports
  * from agents and child objects, which never arrive after a deletion.
  */
 import { isBatchDone } from "#api/batches.ts";
 import { withKstatus } from "#api/kstatus.ts";
 import { isTerminal } from "#api/runs.ts";
 import { timestamp } from "#api/time.ts";
-import type { Interruption } from "#workflows/interrupt.ts";
 import type { ArchiveRecord } from "./port.ts";
 
-export function interruptChildren(record: ArchiveRecord, { message, now }: Interruption): ArchiveRecord {
+export function interruptChildren(
+  record: ArchiveRecord,
+  { message, now }: { message: string; now: number },
+): ArchiveRecord {
   const cancelled = { phase: "Cancelled", reason: "Cancelled", message, completionTime: timestamp(now) } as const;
   return {
     ...record,
