@@ -329,12 +329,33 @@ async function actionError(
       : code === "NotFound"
         ? await missingAdvice(name, cluster)
         : // The message explains a collision, and the general advice to delete the other object would destroy a run.
-          filledIn(reason === "NameCollision" ? undefined : adviceFor(reason), name, error);
+          filledIn(
+            reason === "NameCollision" ? undefined : adviceFor(reason),
+            await runToAdvise(name, reason, cluster),
+            error,
+          );
   return new CliError(`${verb} of ${name}: ${why}${which}`, {
     exitCode: exitCodeOf[code],
     cause: error,
     ...(advice !== undefined && { advice }),
   });
+}
+
+/** Only a top-level run can be retried, so advice to retry a called run names its top-level run. */
+async function runToAdvise(name: string, reason: string | undefined, cluster: ClusterContext): Promise<string> {
+  if (reason !== "WorkflowCompleted" && reason !== "NothingToRetry") return name;
+  const { client, namespace } = cluster;
+  const visited = new Set<string>();
+  let top = name;
+  while (!visited.has(top)) {
+    visited.add(top);
+    const run = await client
+      .of(workflowRuns)
+      .get({ name: top, namespace })
+      .catch(() => undefined);
+    top = run?.metadata.ownerReferences?.find(({ kind }) => kind === workflowRuns.kind)?.name ?? top;
+  }
+  return top;
 }
 
 async function missingAdvice(name: string, cluster: ClusterContext): Promise<string> {

@@ -79,7 +79,8 @@ test.each([1, 2])("a matrix with max-parallel %i fails until the instances that 
   await start({ test: work({ strategy }), deploy: work({ needs: ["test"] }) });
   await fail("test.0");
   if (max === 2) await world.finish("ci", "test.1", "s", "Cancelled");
-  await retried({ nodeFieldSelector: "name=test.0" });
+  const { message } = await world.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=test.0" } });
+  expect(message).toMatch(/will fail again.*also retry test\.1$/);
   await succeed("test.0");
   expect(await world.status("ci")).toMatchObject({
     phase: "Failed",

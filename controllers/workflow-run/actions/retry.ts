@@ -1,4 +1,5 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { failsRun } from "#machines/derive.ts";
 import { step } from "#machines/lib/settle.ts";
 import { workflowRunMachine } from "#machines/workflow-run.ts";
 import { listOf } from "#workflows/field-error.ts";
@@ -20,8 +21,16 @@ export function retry(request: ActionRequest): Applied {
 
 /** Names the jobs that an accepted Retry runs again. By default, the list is short enough for a status. */
 export function describeRerun(request: ActionRequest, maxNames?: number): string {
-  const { jobs, set, continued } = acceptedPlan(request);
-  return [whatRuns(jobs, set, maxNames), ...(continued ? whichItems(continued) : [])].join("; ");
+  const { jobs, set, next, continued } = acceptedPlan(request);
+  const left = Object.entries(next)
+    .filter(([, job]) => job.instances === undefined && failsRun(job))
+    .map(([id]) => id);
+  const warning = `the run will fail again, and dependent jobs can be skipped, unless you also retry ${listOf(left, maxNames)}`;
+  return [
+    whatRuns(jobs, set, maxNames),
+    ...(continued ? whichItems(continued) : []),
+    ...(left.length > 0 ? [warning] : []),
+  ].join("; ");
 }
 
 function acceptedPlan({ rerun }: ActionRequest): RerunPlan & { readonly ok: true } {
