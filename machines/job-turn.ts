@@ -10,7 +10,7 @@ import type { CannotStartReason } from "./step-status.ts";
 import { facts, type IfResult, ifGuards } from "./work/turn.ts";
 
 interface Needs {
-  /** The phases of the jobs in `needs`. */
+  /** The phases of the direct and indirect dependencies. */
   readonly needs: readonly JobStatus["phase"][];
   /** Explains that the run was started for other jobs only. */
   readonly notSelected?: string;
@@ -40,7 +40,7 @@ type SlotsSeen = Slots & { readonly isBackingOff: boolean };
 export type JobTurnEvent =
   /** The run, the matrix or the concurrency group asks the job to stop. */
   | ({ type: "CANCEL"; now: number } & CancelFacts)
-  /** The phases of the jobs in `needs`. */
+  /** The phases of the direct and indirect dependencies. */
   | ({ type: "NEEDS_SEEN" } & Needs)
   /** The value of `if`, and the results of the job's dependencies. */
   | ({ type: "IF_EVALUATED" } & JobIf)
@@ -82,7 +82,7 @@ export const needsGuards = {
   ...cancelGuards,
   /** The run was started for other jobs only. */
   isNotSelected: (_: unknown, { notSelected }: Needs) => notSelected !== undefined,
-  /** At least one job in `needs` has not finished. */
+  /** A direct or indirect dependency has not finished. */
   aNeedIsUnfinished: (_: unknown, { needs }: Needs) => !needs.every(hasEnded),
   /** A direct or indirect dependency did not succeed, and `if` has no status function. */
   unhandledFailureInNeeds: (_: unknown, seen: JobIf) => !seen.checksStatus && firstUnsuccessful(seen) !== undefined,

@@ -60,7 +60,7 @@ function cleanupFacts(context: JobContext, { timedOutAt }: Ending): Partial<Canc
     const result = asks(job.if, () => ({ ok: true, values: headOf(context) }), progressOfNeeds(job, jobs, isStopping));
     return result.ok ? result.holds : undefined;
   };
-  const needs = job.needs.map((id) => memberOf(jobs, id) ?? newJob());
+  const needs = job.ancestors.map((id) => memberOf(jobs, id) ?? newJob());
   if (!needs.every(({ phase }) => hasEnded(phase))) return {};
   const value = evaluate(true);
   // A dependency that is slow to clean up must not use up the time of the job that reports it.

@@ -49,8 +49,9 @@ test.each(Object.entries(timedOut))(
   },
 );
 
-test("after the run's timeout, a cleanup job has five minutes from the end of its needs", async () => {
-  await world.run("ci", { a: job(["s"]), notify }, { timeout: "1m" });
+test("after the run's timeout, a cleanup job has five minutes from the end of its last dependency", async () => {
+  const jobs = { a: job(["s"]), b: job(["s"], { needs: ["a"] }), notify: { ...notify, needs: ["b"] } };
+  await world.run("ci", jobs, { timeout: "1m" });
   await world.plane.elapse(7 * minute);
   await world.finish("ci", "a", "s", "Cancelled");
   await world.plane.elapse(5 * minute - 1000);
