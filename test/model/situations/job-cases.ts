@@ -16,7 +16,7 @@ const ifFacts = {
   now,
 } as const;
 const dependencies = ["left", "right", "root"].map((id) => ({ id, ...done }));
-const needsDone = { type: "NEEDS_SEEN", needs: ["Succeeded", "Succeeded"], now } as const;
+const needsDone = { type: "NEEDS_SEEN", needs: ["Succeeded", "Succeeded", "Succeeded"], now } as const;
 const ifTrue = { ...ifFacts, dependencies, value: true };
 
 /** The events of a job whose dependencies have succeeded. */
@@ -39,7 +39,7 @@ export function waitingCases<Event extends { readonly type: string }>(
     const all = dependencies.map((each) => (each.id === id ? { id, ...status } : each));
     return [
       { plan: condition ? planWith({ ...build, if: condition }) : plan, jobs: { [id]: status } },
-      { ...needsDone, needs: all.slice(0, 2).map(({ phase }) => phase) },
+      { ...needsDone, needs: all.map(({ phase }) => phase) },
       {
         ...ifFacts,
         dependencies: all,
