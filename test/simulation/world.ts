@@ -15,9 +15,9 @@ import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { localAdmission } from "#local/admission.ts";
 import { controllerUser, systemUser } from "#local/identities.ts";
+import { SimulationClock } from "./clock.ts";
 import { Dice } from "./dice.ts";
 import { type FaultKind, Faults } from "./faults.ts";
 import type { GuaranteeCheck } from "./guarantees/checks.ts";
@@ -66,7 +66,7 @@ const identify = (user: UserInfo = systemUser): UserInfo =>
 /** The clock, random source, API server, network and processes of a simulation. */
 export class World {
   readonly seed: number;
-  readonly clock = new VirtualClock();
+  readonly clock = new SimulationClock();
   readonly trace = new Trace(this.clock);
   readonly faults: Faults;
   readonly storage: Storage;
