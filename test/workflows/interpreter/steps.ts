@@ -66,7 +66,11 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
   }
   if (isAborted() && !run.isTerminated()) run.applied.add("step: the time for cleanup ends");
   const isFinal = Object.values(steps).some((step) => step.isFinal);
-  return { contexts: contexts(), phase: ending ?? (hasFailed() ? "Failed" : "Succeeded"), steps, isFinal };
+  const result = { contexts: contexts(), phase: ending ?? (hasFailed() ? "Failed" : "Succeeded"), steps, isFinal };
+  if (canStartWork(run)() || Object.values(steps).at(-1)?.phase !== "Skipped") return result;
+  // A suspension also holds the steps that will be skipped, and the timeout keeps counting.
+  yield canStartWork(run);
+  return scope.hasTimedOut() ? { ...result, phase: "Failed" } : result;
 }
 
 function* runStep(outer: StepScope, step: StepSpec): Task<Result> {
