@@ -1,4 +1,4 @@
-# When the run is out of time jobs at work clean up, and no further job begins.
+# When the run times out, running jobs clean up, and cleanup jobs still start.
 run:
   timeout: 2s
   jobs:
@@ -20,4 +20,4 @@ expect:
         slow: Cancelled
         tidy: { phase: Succeeded, outputs: { was: cancelled } }
         report: { phase: Skipped, reason: ConditionNotMet }
-    b: { phase: Skipped, reason: TimedOut }
+    b: { phase: Succeeded }
