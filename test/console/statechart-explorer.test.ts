@@ -163,7 +163,7 @@ test("switching the revision replays the same events on the other machine", asyn
     "step-gate changed",
   ]);
   await open("step-gate");
-  await label("DUE").click();
+  await label("DUE [else]").click();
   await label("RESUME").click();
   await textsOf("output").toEqual(["Approved"]);
   await textsOf("svg .added .sc-name").toEqual(["Approved"]);
