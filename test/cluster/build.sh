@@ -6,7 +6,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/settings.sh"
 
 kubernetes_programs="kubectl kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy"
-wanted=${*:-$kubernetes_programs etcd coredns helm pause versitygw health}
+other_programs="etcd coredns helm pause versitygw health"
+wanted=${*:-$kubernetes_programs $other_programs}
 
 # Sets $missing, and exits if it is empty.
 exit_if_complete() {
@@ -45,6 +46,11 @@ exit_if_complete
 mkdir -p "$bin"
 exec 9>"$programs/lock"
 flock 9 # concurrent callers share one build
+# These programs are the same for every Kubernetes version.
+for name in $other_programs; do
+  built=$cache/kubernetes-$default_kubernetes_version-$platform/bin/$name
+  [ -e "$bin/$name" ] || [ ! -x "$built" ] || ln "$built" "$bin/$name"
+done
 exit_if_complete
 if command -v micromamba >/dev/null; then install_prebuilt; fi
 exit_if_complete
@@ -95,7 +101,7 @@ if needs $kubernetes_programs; then
   for name in $kubernetes_programs; do tools="$tools k8s.io/kubernetes/cmd/$name@v$kubernetes_version"; done
   quiet "$go" get -tool $tools
   stamp="k8s.io/component-base/version"
-  stamps="-X $stamp.gitVersion=v$kubernetes_version -X $stamp.gitMajor=1 -X $stamp.gitMinor=34 -X $stamp.gitTreeState=clean"
+  stamps="-X $stamp.gitVersion=v$kubernetes_version -X $stamp.gitMajor=1 -X $stamp.gitMinor=$kubernetes_minor -X $stamp.gitTreeState=clean"
   stamps="$stamps -X k8s.io/client-go/pkg/version.gitVersion=v$kubernetes_version"
   for name in $kubernetes_programs; do ! needs "$name" || program "$name" "k8s.io/kubernetes/cmd/$name" "$stamps"; done
 fi

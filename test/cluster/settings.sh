@@ -3,8 +3,9 @@
 platform="$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m)"
 
 # Versions of the cluster's components. etcd is the version that Kubernetes 1.34 pins.
-kubernetes_version=1.34.3
-staging_version=0.34.3 # of the k8s.io/* modules that Kubernetes is made of
+default_kubernetes_version=1.34.3
+kubernetes_version=${KRUNTIMES_TEST_KUBERNETES:-$default_kubernetes_version}
+staging_version=0.${kubernetes_version#1.} # of the k8s.io/* modules that Kubernetes is made of
 etcd_version=3.6.4
 coredns_version=1.12.4 # older ones do not compile with client-go 0.34
 prebuilt_coredns_version=1.8.4
@@ -48,6 +49,9 @@ die() {
   printf '%s\n' "$@" >&2
   exit 1
 }
+
+[[ $kubernetes_version =~ ^1\.([0-9]+)\.[0-9]+$ ]] && kubernetes_minor=${BASH_REMATCH[1]} && [ "$kubernetes_minor" -ge 32 ] ||
+  die "KRUNTIMES_TEST_KUBERNETES must be a full version of Kubernetes 1.32 or later, such as 1.32.3, not \"$kubernetes_version\"."
 
 say() { printf '%4d s  %s\n' "$SECONDS" "$*" >&2; }
 

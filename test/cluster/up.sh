@@ -34,6 +34,14 @@ if ! any_alive; then # after a start of the machine, or when everything was kill
   rm -rf "$run"
   mkdir -p "$run"
 fi
+previous_version=$(cat "$state/version" 2>/dev/null || echo "$default_kubernetes_version")
+if [ "$previous_version" != "$kubernetes_version" ]; then
+  ! any_alive || die "The cluster is running Kubernetes $previous_version. To use $kubernetes_version, run npm run cluster:down first."
+  # Kubernetes supports neither downgrades nor skipping a minor version. The images are kept.
+  say "deleting the objects of Kubernetes $previous_version"
+  rm -rf --one-file-system "$state"/{etcd,kubelet,pod-logs}
+fi
+echo "$kubernetes_version" >"$state/version"
 echo "$state" >"$run/state"
 remember_kernel_settings
 
