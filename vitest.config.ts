@@ -13,7 +13,7 @@ const common = {
 };
 
 const sources =
-  "{api,machines,kube,lib,workflows,controllers,runtime,webhook,extension-api,gateway,sdk/typescript,console,local,cli,scripts}";
+  "{util,api,machines,kube,lib,workflows,controllers,runtime,webhook,extension-api,gateway,sdk/typescript,console,local,cli,scripts}";
 
 /** Expensive tests that live next to their code, with hundreds of processes or cases, real repositories, or maximum sizes. */
 const deep = [
@@ -27,7 +27,7 @@ const deep = [
   "console/server/single-sign-on",
   "controllers/scheduler/{engine.effort,engine.property,fair-sharing}",
   "controllers/workflow-action/collection",
-  "controllers/workflow-run/{advance,cleanup,github,left-behind}",
+  "controllers/workflow-run/{run/advance,step/cleanup,step/github,job/left-behind}",
   "controllers/workflow-run/actions/{cost,outcomes,retry,retry-scenarios,storms,used-workflows}",
   "controllers/workflow-run/concurrency/groups",
   "controllers/workflow-schedule/{controller,edits,entries}",
@@ -63,7 +63,7 @@ const deep = [
 
 /** Tests that do not fit in the time budget of `.ci/run`. `.ci/full slow` runs them. */
 const slow = [
-  "controllers/workflow-run/size",
+  "controllers/workflow-run/status/size",
   "runtime/link/direct-channel",
   "scripts/generate",
   "test/integration/restart",

@@ -1,6 +1,6 @@
+import { clip } from "#util/text.ts";
 import type { WorkflowAction } from "./kinds/workflow-action.ts";
 import { annotations, labels } from "./labels.ts";
-import { clip } from "./text.ts";
 
 /** Returns the user that a WorkflowAction names as its creator. Clients set the value, so it is only informational. */
 export const creatorOf = ({ metadata }: WorkflowAction): string | undefined =>

@@ -6,7 +6,7 @@
  */
 
 import type { TSchema } from "@sinclair/typebox";
-import { isObject } from "./json.ts";
+import { isObject } from "#util/json.ts";
 
 /** Rules for the strings that have a `format`. Each returns the problem, or undefined for a valid string. */
 export type Formats = Readonly<Record<string, (text: string) => string | undefined>>;

@@ -1,5 +1,5 @@
 /** Records on the children of a WorkflowRun which concurrency groups they execute in, because a child can outlive its owner. */
-import { parseJson } from "./json.ts";
+import { parseJson } from "#util/json.ts";
 import { annotations } from "./labels.ts";
 import type { NewMeta } from "./meta.ts";
 

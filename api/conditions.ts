@@ -1,7 +1,7 @@
+import { clip, maxConditionMessageLength } from "#util/text.ts";
+import { timestamp } from "#util/time.ts";
 import type { Condition } from "./meta.ts";
 import type { Reason } from "./reasons.ts";
-import { clip, maxConditionMessageLength } from "./text.ts";
-import { timestamp } from "./time.ts";
 
 /** The contents of a condition. Its transition time is derived from its previous contents. */
 export interface ConditionState {

@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { formatDuration, parseDuration } from "./duration.ts";
-import { fnv1a32, hash8, sha256 } from "./hash.ts";
-import { jsonBytes, jsonEqual, stableJson } from "./json.ts";
+import { formatDuration, parseDuration } from "#util/duration.ts";
+import { fnv1a32, hash8, sha256 } from "#util/hash.ts";
+import { jsonBytes, jsonEqual, stableJson } from "#util/json.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { wholeNumber, wholeNumbers } from "./quantity.ts";
-import { parseTime, timestamp } from "./time.ts";
 
 const durations: Record<string, { text: string | undefined; ms: number | undefined }> = {
   seconds: { text: "90s", ms: 90_000 },

@@ -5,8 +5,8 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
-import { parseJson } from "./json.ts";
-import { parseTime } from "./time.ts";
+import { parseJson } from "#util/json.ts";
+import { parseTime } from "#util/time.ts";
 
 /** The namespace and name prefix of the objects of a local cluster, which has no Helm release. */
 export const localInstallation = { namespace: "kube-system", name: "kruntimes" } as const;

@@ -1,5 +1,5 @@
 /** How a Function relates to its replicas and revisions. The controller, the routers and the clients all rely on these rules. */
-import { parseDuration } from "./duration.ts";
+import { parseDuration } from "#util/duration.ts";
 import type { FunctionResource, FunctionRevision, FunctionSpec } from "./kinds/function.ts";
 import type { Run } from "./kinds/run.ts";
 import { apiVersion, labels } from "./labels.ts";

@@ -1,5 +1,5 @@
 /** The public API of the Runtime Gateway, shared by the server and its clients. */
-import { sha256 } from "./hash.ts";
+import { sha256 } from "#util/hash.ts";
 
 export type { Task } from "./gateway/tasks.ts";
 

@@ -2,8 +2,8 @@
  * The stored format of the jobs of a large WorkflowRun: a list of changes, which readers apply in order. Older changes are in
  * immutable ControllerRevisions, called pages, and the latest changes are in `status.jobDetails`. The Python SDK also reads it.
  */
-import { sha256 } from "./hash.ts";
-import { jsonEqual } from "./json.ts";
+import { sha256 } from "#util/hash.ts";
+import { jsonEqual } from "#util/json.ts";
 import type { JobStatus } from "./kinds/workflow-run.ts";
 
 export type JobStatuses = Readonly<Record<string, JobStatus>>;

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { dataViewOf, jsonBytes } from "./json-bytes.ts";
+import { dataViewOf, jsonBytes } from "#util/json-bytes.ts";
 import { encodeRecords, type RecordBlock, recordsIn } from "./log-lines.ts";
 import { encodeRecord, maxLineBytes, maxMessageBytes } from "./log-record.ts";
 import { recordsOf } from "./record-line.ts";

@@ -1,4 +1,4 @@
-import { dataViewOf, JsonStrings } from "./json-bytes.ts";
+import { dataViewOf, JsonStrings } from "#util/json-bytes.ts";
 import { checkLineBytes, encodeRecord, type LogRecord, maxLineBytes, recordHead } from "./log-record.ts";
 
 /**

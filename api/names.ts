@@ -1,4 +1,4 @@
-import { hash8 } from "./hash.ts";
+import { hash8 } from "#util/hash.ts";
 
 /** The maximum length of a Kubernetes label value, and of any name that is used as a label value. */
 export const maxLabelLength = 63;

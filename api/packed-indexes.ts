@@ -1,6 +1,6 @@
 /** Stores any set of up to a million indexes in a bounded string. A set with few ranges stays readable. */
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import { formatIndexes, type IndexSet, parseIndexes } from "./index-set.ts";
+import { formatIndexes, type IndexSet, parseIndexes } from "#util/index-set.ts";
 
 const compressed = "z:";
 const maxReadableRanges = 16;

@@ -1,7 +1,8 @@
 /** How a schedule entry with `concurrencyPolicy: Replace` asks its WorkflowRun to stop. */
+
+import { parseTime, timestamp } from "#util/time.ts";
 import type { WorkflowRun } from "./kinds/workflow-run.ts";
 import { annotations } from "./labels.ts";
-import { parseTime, timestamp } from "./time.ts";
 
 /** The request does not apply to a later attempt, or to a run that was created from a copy of the manifest. */
 const prefixOf = ({ metadata, status }: WorkflowRun): string => `${metadata.uid}/${status?.attempt ?? 1}/`;

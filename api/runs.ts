@@ -1,10 +1,10 @@
-import { exponentialDelay } from "./backoff.ts";
-import { parseDuration } from "./duration.ts";
+import { exponentialDelay } from "#util/backoff.ts";
+import { parseDuration } from "#util/duration.ts";
+import { parseTime } from "#util/time.ts";
 import type { Run, RunPhase, RunSpec, RunStatus } from "./kinds/run.ts";
 import { type Amounts, wholeNumbers } from "./quantity.ts";
 import { finalRunFailures, type RunFailureReason } from "./reasons.ts";
 import { runPhases } from "./run-phases.ts";
-import { parseTime } from "./time.ts";
 
 /** Accessors for a Run's spec, with defaults applied. */
 

@@ -1,4 +1,4 @@
-import { parseDuration } from "./duration.ts";
+import { parseDuration } from "#util/duration.ts";
 import type { Runtime, RuntimeSpec } from "./kinds/runtime.ts";
 import { type Amounts, wholeNumbers } from "./quantity.ts";
 

@@ -3,7 +3,7 @@
  * of a Kubernetes structural schema, from which the CRD is generated.
  */
 import { type SchemaOptions, type Static, type TSchema, type TUnsafe, Type } from "@sinclair/typebox";
-import { maxConditionMessageLength } from "./text.ts";
+import { maxConditionMessageLength } from "#util/text.ts";
 
 export type { Static, TSchema } from "@sinclair/typebox";
 

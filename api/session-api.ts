@@ -7,7 +7,7 @@
  *
  * The schemas of the messages are in sessions/. This file exports only their types, so that clients do not load the schemas.
  */
-import { parseJson } from "./json.ts";
+import { parseJson } from "#util/json.ts";
 import type { ClientMessage, ServerMessage } from "./sessions/messages.ts";
 
 export type { CommandOperation, OperationInfo, TerminalSize } from "./sessions/commands.ts";

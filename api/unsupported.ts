@@ -2,9 +2,10 @@
  * Fields that the API declares but does not implement yet, and fields that users bring from other systems. They are rejected at
  * creation, so that nothing is accepted and then ignored. Remove an entry when you implement its field.
  */
+
+import { jsonEqual } from "#util/json.ts";
 import type { Kind } from "./crd/kinds.ts";
 import { type FieldError, fieldPath, type PathSegment } from "./field-error.ts";
-import { jsonEqual } from "./json.ts";
 import type { KubeObject } from "./meta.ts";
 import type { Unsupported } from "./unsupported/entry.ts";
 import { goEntries } from "./unsupported/go-fields.ts";

@@ -1,5 +1,4 @@
 import { installationFlag } from "#agent-link/flags.ts";
-import { parseDuration } from "#api/duration.ts";
 import {
   type ComponentFlags,
   choiceFlag,
@@ -11,6 +10,7 @@ import {
 } from "#process/flags.ts";
 import type { PreviousCluster } from "#stores/port.ts";
 import { previousClustersFlag } from "#stores/previous-clusters.ts";
+import { parseDuration } from "#util/duration.ts";
 import type { ArchiveSettings } from "./archive/controller.ts";
 import type { ClusterSettings } from "./runtime-pool/index.ts";
 

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from "vitest";
 import { runs, runtimes } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import type { Shown } from "#process/metrics.ts";
 import { exposition } from "#process/registry.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { timestamp } from "#util/time.ts";
 import { runMetrics } from "./run-metrics.ts";
 
 test("a Run is counted once, with its waits, its reason and the delay in observing its end", async () => {

@@ -1,11 +1,11 @@
 import { runFailureReasons } from "#api/reasons.ts";
 import { isTerminal } from "#api/runs.ts";
 import { capacityOf } from "#api/runtimes.ts";
-import { parseTime } from "#api/time.ts";
 import { conditionOf } from "#kube/builtin.ts";
 import type { Clock } from "#kube/ports.ts";
 import { by, type Metric, type Shown } from "#process/metrics.ts";
 import { bytes, seconds } from "#process/registry.ts";
+import { parseTime } from "#util/time.ts";
 import type { Informers } from "./informers.ts";
 
 /** Counts by a label with known values, each starting at zero. Any other value in a status counts as `Other`. */

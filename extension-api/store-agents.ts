@@ -1,7 +1,6 @@
 /** Reaches a Runtime's artifact store through its agents, because this service has neither the volumes nor the Secrets of any store. */
 import type { AgentLink } from "#agent-link/port.ts";
 import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
-import { errorMessage } from "#api/error-message.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { noAgentReason } from "#api/upload-api.ts";
 import { readAll } from "#files/bytes.ts";
@@ -13,6 +12,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";
 import { postOver } from "#sdk/artifacts/http-over.ts";
 import { describeStore, storeOfPod } from "#stores/descriptors.ts";
+import { errorMessage } from "#util/error-message.ts";
 
 /** The number of agents to try for one request. */
 const maxAgents = 3;

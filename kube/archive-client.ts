@@ -8,7 +8,6 @@ import {
   maxArchivePage,
 } from "#api/archive-api.ts";
 import { hasArchiveFinalizer } from "#api/archive-state.ts";
-import { errorMessage } from "#api/error-message.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiVersion } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
@@ -17,6 +16,7 @@ import type { ControllerRevision } from "#kube/builtin.ts";
 import { type Clock, sleep } from "#kube/ports.ts";
 import { type Client, type ListOptions, type ObjectRef, pathOf, type ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound, StatusError } from "#kube/transport.ts";
+import { errorMessage } from "#util/error-message.ts";
 
 /** @throws StatusError 404 if the archive does not contain the object */
 export type GetArchived = <T extends KubeObject>(

@@ -1,4 +1,3 @@
-import { withoutUndefined } from "#api/json.ts";
 import type { KubeList, KubeObject, New, WatchEvent } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { apiVersionOf, controllerRevisions } from "#kube/builtin.ts";
@@ -6,6 +5,7 @@ import { withJobDetails } from "#kube/job-details.ts";
 import type { Client, ListOptions, ResourceClient, ResourceType } from "#kube/resource.ts";
 import { pathOf } from "#kube/resource.ts";
 import { isGone, type Transport } from "#kube/transport.ts";
+import { withoutUndefined } from "#util/json.ts";
 
 /**
  * Creates a typed client for all kinds over a transport. Clients are cheap, so you can create one for each transport that you

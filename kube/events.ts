@@ -1,10 +1,10 @@
 import type { New } from "#api/meta.ts";
-import { timestamp } from "#api/time.ts";
 import { backoff } from "#kube/backoff.ts";
 import { type Event, events } from "#kube/builtin.ts";
 import { type Recorder, sleep } from "#kube/ports.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { isNotFound, isTransient, StatusError } from "#kube/transport.ts";
+import { timestamp } from "#util/time.ts";
 
 export interface RecorderOptions extends KubeDeps {
   /** Shown as the source of the Events, e.g. `kruntimes.io/scheduler`. */

@@ -1,6 +1,6 @@
-import { isObject } from "#api/json.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { isObject } from "#util/json.ts";
 
 /** The metav1.Status reasons for responses that have no reason. */
 const reasons: Readonly<Record<number, string>> = {

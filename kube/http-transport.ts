@@ -1,5 +1,4 @@
 import { type Dispatcher, Pool } from "undici";
-import { withoutUndefined } from "#api/json.ts";
 import { type CallLimit, callLimit } from "#kube/call-limit.ts";
 import { statusError } from "#kube/http-status.ts";
 import { jsonLines } from "#kube/json-lines.ts";
@@ -17,6 +16,7 @@ import {
 } from "#kube/transport.ts";
 import { warningsIn } from "#kube/warnings.ts";
 import { maxFailureBytes, tooLarge, type WholeAnswer, wholeAnswer } from "#kube/whole-answer.ts";
+import { withoutUndefined } from "#util/json.ts";
 
 /** The credentials that identify the client at a given time. */
 export interface Credentials {

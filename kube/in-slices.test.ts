@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Work } from "#api/work.ts";
+import type { Work } from "#util/work.ts";
 import { inSlices } from "./in-slices.ts";
 import type { Clock } from "./ports.ts";
 

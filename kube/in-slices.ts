@@ -1,5 +1,5 @@
-import type { Work } from "#api/work.ts";
 import { type Clock, sleep } from "#kube/ports.ts";
+import type { Work } from "#util/work.ts";
 
 /**
  * How long work runs before it yields to the event loop, in milliseconds. Timers and responses are delayed by at most this plus

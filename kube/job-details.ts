@@ -1,5 +1,5 @@
 /** Loads the jobs of large WorkflowRuns, so that readers see the same status for a run of any size. See `api/job-changes.ts`. */
-import { tryOrUndefined } from "#api/fallback.ts";
+
 import { applyChanges, type JobStatuses, pageName } from "#api/job-changes.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { WatchEvent } from "#api/meta.ts";
@@ -7,6 +7,7 @@ import type { ControllerRevision } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { isForbidden } from "#kube/transport.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 
 export interface JobPage {
   readonly name: string;

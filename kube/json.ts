@@ -1,6 +1,7 @@
 /** JSON helpers that the built-in `JSON` lacks: copying without serializing, and merge patches. */
-import { isObject, jsonEqual, maxJsonDepth } from "#api/json.ts";
+
 import type { Json } from "#api/meta.ts";
+import { isObject, jsonEqual, maxJsonDepth } from "#util/json.ts";
 
 type Members = Record<string, unknown>;
 

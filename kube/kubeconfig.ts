@@ -2,8 +2,6 @@ import { readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { parse } from "yaml";
-import { errorMessage } from "#api/error-message.ts";
-import { isObject } from "#api/json.ts";
 import type { Credentials, HttpTransportOptions } from "#kube/http-transport.ts";
 import { authProvider } from "#kube/kubeconfig/auth-provider.ts";
 import { type ExecCredential, execPlugin } from "#kube/kubeconfig/exec-plugin.ts";
@@ -13,6 +11,8 @@ import { proxyFor } from "#kube/kubeconfig/proxy-choice.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import { decodeText } from "#kube/text-file.ts";
 import { checkYamlNesting } from "#kube/yaml.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { isObject } from "#util/json.ts";
 
 /** How to reach a cluster. This is everything that `httpTransport` needs except the clock, randomness and logger. */
 export interface ClusterAccess extends Pick<HttpTransportOptions, "server" | "credentials" | "proxy"> {

@@ -1,4 +1,4 @@
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 
 /** The sender of a request, as authenticated by the API server (authentication.k8s.io/v1 UserInfo). */
 export interface Requester {

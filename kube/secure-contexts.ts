@@ -1,5 +1,5 @@
 import { createSecureContext, type SecureContext, type SecureVersion } from "node:tls";
-import { BoundedMap } from "#api/bounded-map.ts";
+import { BoundedMap } from "#util/bounded-map.ts";
 
 export interface ContextOptions {
   readonly ca?: string | undefined;

@@ -1,6 +1,6 @@
-import { exponentialDelay } from "#api/backoff.ts";
 import { Heap } from "#kube/heap.ts";
 import type { Cancel, Clock, Random } from "#kube/ports.ts";
+import { exponentialDelay } from "#util/backoff.ts";
 
 export interface WorkQueueOptions {
   readonly clock: Clock;

@@ -1,6 +1,6 @@
-import { BoundedMap } from "#api/bounded-map.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
+import { BoundedMap } from "#util/bounded-map.ts";
 
 /** A point in the order of local writes. */
 export type WritePosition = number;

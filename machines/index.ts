@@ -5,27 +5,27 @@
 
 import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
 import type { Kind } from "#api/crd/kinds.ts";
-import { timestamp } from "#api/time.ts";
-import { attemptMachine, newAttempt } from "./attempt.ts";
-import { batchMachine, batchStatus, restoreBatch } from "./batch.ts";
-import { concurrencyMachine, concurrencyStatus, restoreConcurrency } from "./concurrency.ts";
-import { functionMachine, functionStatus, restoreFunction } from "./function.ts";
-import { jobMachine, jobStatus, restoreJob } from "./job.ts";
-import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "./job-matrix.ts";
-import { jobWorkflowMachine, jobWorkflowStatus, restoreJobWorkflow } from "./job-workflow.ts";
+import { timestamp } from "#util/time.ts";
+import { attemptMachine, newAttempt } from "./attempt/machine.ts";
+import { batchMachine, batchStatus, restoreBatch } from "./batch/machine.ts";
+import { concurrencyMachine, concurrencyStatus, restoreConcurrency } from "./concurrency/machine.ts";
+import { functionMachine, functionStatus, restoreFunction } from "./function/machine.ts";
+import { jobMachine, jobStatus, restoreJob } from "./job/machine.ts";
+import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "./job-matrix/machine.ts";
+import { jobWorkflowMachine, jobWorkflowStatus, restoreJobWorkflow } from "./job-workflow/machine.ts";
 import {
   persistentWorkspaceMachine,
   persistentWorkspaceStatus,
   restorePersistentWorkspace,
-} from "./persistent-workspace.ts";
-import { restoreRun, runMachine, runStatus } from "./run.ts";
-import { newSession, sessionMachine } from "./session.ts";
-import { newSessionOperation, sessionOperationMachine } from "./session-operation.ts";
-import { newStep, restoreStep, stepMachine, stepStatus } from "./step.ts";
-import { restoreStepAction, stepActionMachine, stepActionStatus } from "./step-action.ts";
-import { restoreStepGate, stepGateMachine, stepGateStatus } from "./step-gate.ts";
-import { restoreWorkflowAction, workflowActionMachine, workflowActionStatus } from "./workflow-action.ts";
-import { restoreWorkflowRun, workflowRunMachine, workflowRunStatus } from "./workflow-run.ts";
+} from "./persistent-workspace/machine.ts";
+import { restoreRun, runMachine, runStatus } from "./run/machine.ts";
+import { newSession, sessionMachine } from "./session/machine.ts";
+import { newSessionOperation, sessionOperationMachine } from "./session-operation/machine.ts";
+import { newStep, restoreStep, stepMachine, stepStatus } from "./step/machine.ts";
+import { restoreStepAction, stepActionMachine, stepActionStatus } from "./step-action/machine.ts";
+import { restoreStepGate, stepGateMachine, stepGateStatus } from "./step-gate/machine.ts";
+import { restoreWorkflowAction, workflowActionMachine, workflowActionStatus } from "./workflow-action/machine.ts";
+import { restoreWorkflowRun, workflowRunMachine, workflowRunStatus } from "./workflow-run/machine.ts";
 
 /** Describes how the state of a statechart is stored. */
 export interface Persistence {

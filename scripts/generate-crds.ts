@@ -3,7 +3,7 @@ import { type CustomResourceDefinition, customResourceDefinition } from "#api/cr
 import { kinds } from "#api/crd/kinds.ts";
 import { group } from "#api/labels.ts";
 import type { CelRule } from "#api/schema.ts";
-import { statusRules } from "#machines/status-rules.ts";
+import { statusRules } from "#machines/policies/status-rules.ts";
 
 /** Renders crds/*.yaml, with one CustomResourceDefinition per kind, including the transitions that its statechart allows. */
 export const renderCrds = (): Map<string, string> => render("crds", {});

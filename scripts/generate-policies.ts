@@ -1,6 +1,6 @@
 import { stringify } from "yaml";
 import { type KindRecord, kindRecords } from "#api/kind-records.ts";
-import { policyObjects } from "#machines/policies.ts";
+import { policyObjects } from "#machines/policies/index.ts";
 
 /** Placeholders that the Helm chart replaces when it renders the policies. */
 export const placeholders = {

@@ -9,7 +9,7 @@ const read = (path: string): Promise<string> => readFile(new URL(path, root), "u
 export async function renderWorkerPrograms(): Promise<Map<string, string>> {
   // Workers convert values with the same code as the SDKs.
   const programs: Record<string, string> = {
-    "exact-json.mjs": stripTypeScriptTypes(await read("api/exact-json.ts")),
+    "exact-json.mjs": stripTypeScriptTypes(await read("util/exact-json.ts")),
     "kruntimes_json.py": await read("sdk/python/src/kruntimes/exact_json.py"),
   };
   for (const name of (await readdir(new URL(`${parent}/programs`, root))).sort()) {

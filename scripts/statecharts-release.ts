@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { kinds } from "#api/crd/kinds.ts";
 import { type Lifecycle, lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
-import { writerTables } from "#machines/lib/move-policy.ts";
 import { transitionTable } from "#machines/lib/transition-rules.ts";
+import { writerTables } from "#machines/policies/transition-policy.ts";
 import type { Released } from "#machines/released.ts";
 
 const path = "machines/released/charts.json";

@@ -1,7 +1,7 @@
 import { assert, expect, test } from "vitest";
 import { parse } from "yaml";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { finish } from "#api/work.ts";
+import { finish } from "#util/work.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
 import { artifactWarnings } from "./artifact-warnings.ts";
 

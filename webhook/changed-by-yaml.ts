@@ -1,4 +1,4 @@
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import { under } from "#workflows/field-error.ts";
 import { truthWords } from "#workflows/yaml-words.ts";
 

@@ -1,6 +1,6 @@
 import { Ajv, type ValidateFunction } from "ajv";
 import { type Kind, kinds } from "#api/crd/kinds.ts";
-import { isDeeper } from "#api/json.ts";
+import { isDeeper } from "#util/json.ts";
 import type { Review } from "./check.ts";
 
 const text = { type: "string" };

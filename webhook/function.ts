@@ -1,12 +1,12 @@
 /** The admission rules for Functions that need the requester or other objects. */
 
 import { controllingFunction } from "#api/functions.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { isTerminal } from "#api/runs.ts";
 import { inTemplate, templateAsRun } from "#api/validation/function.ts";
 import { duplicate } from "#api/validation/rule.ts";
+import { jsonEqual } from "#util/json.ts";
 import { type Check, checkCreatePermission, type Review } from "./check.ts";
 import { runtimeErrors } from "./run-runtime.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";

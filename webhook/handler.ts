@@ -1,7 +1,7 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { HttpAnswer, HttpRequest } from "#process/http-server.ts";
 import type { Metric } from "#process/metrics.ts";
+import { errorMessage } from "#util/error-message.ts";
 import {
   MalformedReviewError,
   otherSubject,

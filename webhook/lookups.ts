@@ -1,5 +1,4 @@
 import { archivedWorkflowRuns } from "#api/archive-api.ts";
-import { BoundedMap } from "#api/bounded-map.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
@@ -18,7 +17,6 @@ import {
   workflowRuns,
   workflows,
 } from "#api/resources.ts";
-import type { Work } from "#api/work.ts";
 import type { Access } from "#kube/access-review.ts";
 import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
 import { inSlices } from "#kube/in-slices.ts";
@@ -27,6 +25,8 @@ import type { Clock } from "#kube/ports.ts";
 import type { Requester } from "#kube/requester.ts";
 import { type Client, pathOf, type ResourceType } from "#kube/resource.ts";
 import type { ApiRequest } from "#kube/transport.ts";
+import { BoundedMap } from "#util/bounded-map.ts";
+import type { Work } from "#util/work.ts";
 import { reviewCreate, reviewRestore, reviewUse } from "./access-review.ts";
 
 /**

@@ -3,9 +3,9 @@
  * requester policy rejects forged values, and the CRD rejects changes.
  */
 import { maxIdentityLength, maxRequesterGroups } from "#api/identity.ts";
-import { isObject, jsonEqual } from "#api/json.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { Requester } from "#kube/requester.ts";
+import { isObject, jsonEqual } from "#util/json.ts";
 import type { Review } from "./check.ts";
 import type { Mutation } from "./submitter.ts";
 

@@ -1,6 +1,6 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { unreadable } from "#workflows/artifacts.ts";
 import type { Check } from "./check.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";

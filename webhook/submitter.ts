@@ -3,9 +3,9 @@
  * This webhook may be skipped when it is unavailable, so it is the chart's submitter policy that rejects forged values.
  */
 import { kinds } from "#api/crd/kinds.ts";
-import { jsonEqual } from "#api/json.ts";
 import { annotations } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { jsonEqual } from "#util/json.ts";
 import type { Review } from "./check.ts";
 
 /** Changes to an object, as the operations of a JSON Patch, and warnings for the client. */

@@ -1,8 +1,8 @@
-import { jsonEqual } from "#api/json.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { snapshotName } from "#api/names.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
+import { jsonEqual } from "#util/json.ts";
 import { codeInputs } from "#workflows/code-inputs.ts";
 import { compileInputs } from "#workflows/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";

@@ -1,7 +1,7 @@
-import { jsonBytes } from "#api/json.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, workflowSecrets } from "#api/labels.ts";
 import { forbidden, invalid, tooLong } from "#api/validation/rule.ts";
+import { jsonBytes } from "#util/json.ts";
 import { type TemplateFinder, usedBy } from "#workflows/collect-templates.ts";
 import { findingErrors } from "#workflows/compile-workflow.ts";
 import { type FieldError, formatErrors } from "#workflows/field-error.ts";

@@ -1,8 +1,8 @@
 /** The admission rules for Workflows and Actions. */
 
 import type { FieldError } from "#api/field-error.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
+import { jsonEqual } from "#util/json.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
 import { importedFrom } from "#workflows/dialects.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";

@@ -1,9 +1,9 @@
 import { causes } from "#api/causes.ts";
-import { errorMessage } from "#api/error-message.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { invalid } from "#api/validation/rule.ts";
 import type { Requester } from "#kube/requester.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { useOfWorkspace } from "./access-review.ts";
 import type { Check } from "./check.ts";
 import type { Lookups } from "./lookups.ts";

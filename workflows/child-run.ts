@@ -1,11 +1,11 @@
-import { formatDuration } from "#api/duration.ts";
 import type { Run, RunArtifactInput, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, apiVersion, workflowSecrets } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { childRunName } from "#api/names.ts";
 import { runs } from "#api/resources.ts";
-import type { CannotStartReason } from "#machines/step-status.ts";
+import type { CannotStartReason } from "#machines/step/status.ts";
+import { formatDuration } from "#util/duration.ts";
 import { childMeta, shareAnnotations } from "./child-meta.ts";
 import { type Env, scriptVariables } from "./env.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";

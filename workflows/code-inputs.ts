@@ -2,7 +2,7 @@
  * Finds the inputs that select the code that a run fetches, or the scope of its caches. The search reads the expressions as text,
  * so it works for every syntax. If the source of a value is unclear, every input counts.
  */
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import { splitTemplate } from "./expressions/template.ts";
 import type { Snapshot } from "./snapshot.ts";
 

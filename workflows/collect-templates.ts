@@ -1,7 +1,7 @@
-import { jsonBytes } from "#api/json.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Action, ActionSpec, Workflow, WorkflowSpec } from "#api/kinds/workflow.ts";
 import { invalid, tooLong } from "#api/validation/rule.ts";
+import { jsonBytes } from "#util/json.ts";
 import { builtinInfo } from "./built-in-actions.ts";
 import type { FieldError } from "./field-error.ts";
 import type { Templates } from "./plan.ts";

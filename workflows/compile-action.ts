@@ -1,7 +1,7 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import type { ActionSpec } from "#api/kinds/workflow.ts";
 import { forbidden } from "#api/validation/rule.ts";
-import { finish, type Work } from "#api/work.ts";
+import { finish, type Work } from "#util/work.ts";
 import { compileSteps, knownSteps } from "./compile-steps.ts";
 import { compileEnv, compileOutputs } from "./compile-texts.ts";
 import { actionScopes } from "./expressions/scopes.ts";

@@ -1,8 +1,8 @@
-import { parseDuration } from "#api/duration.ts";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { defaultBackoffMs, maxBackoffMs } from "#api/runs.ts";
 import { checkDuration } from "#api/validation/duration.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { parseDuration } from "#util/duration.ts";
 import { type Condition, type ConditionResult, compileCondition } from "./expressions/compile.ts";
 import type { Scope } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";

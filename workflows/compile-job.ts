@@ -1,4 +1,4 @@
-import type { Work } from "#api/work.ts";
+import type { Work } from "#util/work.ts";
 import { compileCommon } from "./compile-common.ts";
 import { compileConcurrency } from "./compile-concurrency.ts";
 import { knownSteps } from "./compile-steps.ts";

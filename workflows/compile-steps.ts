@@ -1,7 +1,7 @@
 import { JobSpec } from "#api/kinds/job.ts";
 import { boundOf } from "#api/schema.ts";
 import { invalid } from "#api/validation/rule.ts";
-import type { Work } from "#api/work.ts";
+import type { Work } from "#util/work.ts";
 import { compileCommon } from "./compile-common.ts";
 import { compileEnv } from "./compile-texts.ts";
 import type { KnownStep } from "./expressions/contexts.ts";

@@ -1,7 +1,7 @@
 import { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { boundOf } from "#api/schema.ts";
 import { invalid, tooLong } from "#api/validation/rule.ts";
-import { finish, type Work } from "#api/work.ts";
+import { finish, type Work } from "#util/work.ts";
 import { compileConcurrency } from "./compile-concurrency.ts";
 import { compileJob, neededJob } from "./compile-job.ts";
 import { compileEnv, compileOutputs } from "./compile-texts.ts";

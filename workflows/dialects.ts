@@ -1,5 +1,5 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import type { Work } from "#api/work.ts";
+import type { Work } from "#util/work.ts";
 import { compileGithub } from "./github/plan/compile.ts";
 import type { Compiled, Where, WorkflowPlan } from "./plan.ts";
 import type { Uses } from "./uses.ts";

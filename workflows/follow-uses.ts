@@ -1,5 +1,5 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { finish, type Work } from "#api/work.ts";
+import { finish, type Work } from "#util/work.ts";
 import { usedBy } from "./collect-templates.ts";
 import { compilingAction } from "./compile-action.ts";
 import type { ActionPlan, Compiled, Templates, Where, WorkflowPlan } from "./plan.ts";

@@ -1,5 +1,5 @@
-import { errorMessage } from "#api/error-message.ts";
-import { isObject } from "#api/json.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { isObject } from "#util/json.ts";
 import { toData } from "./expressions/data.ts";
 import { isEqual } from "./expressions/equal.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";

@@ -1,10 +1,10 @@
 /** Selects the jobs of a finished run that run again. */
 
-import { jsonEqual } from "#api/json.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { failsRun } from "#machines/derive.ts";
+import { failsRun } from "#machines/work/derive.ts";
+import { jsonEqual } from "#util/json.ts";
 import { matrixUsesInputs, usesInputs, usesStrategy } from "./input-use.ts";
 import { instanceKey, instancesOf } from "./matrix.ts";
 import { matchesNode, type NodeFieldSelector } from "./node-field-selector.ts";

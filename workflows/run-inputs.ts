@@ -1,8 +1,8 @@
 /** The inputs of a WorkflowRun, from its spec or from a later Retry. */
 import type { FieldError } from "#api/field-error.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { jsonEqual } from "#util/json.ts";
 import { under } from "./field-error.ts";
 import { type InputPlan, type InputsResult, type InputValue, inputValues } from "./inputs.ts";
 

@@ -1,5 +1,5 @@
-import { isObject } from "#api/json.ts";
 import { patterns } from "#api/schema.ts";
+import { isObject } from "#util/json.ts";
 import type { Template } from "./expressions/compile.ts";
 import { type ContextValues, type Evaluated, evaluateTemplate } from "./expressions/evaluate.ts";
 import type { Map_ } from "./written-values.ts";

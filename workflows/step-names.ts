@@ -1,4 +1,4 @@
-import { hash8 } from "#api/hash.ts";
+import { hash8 } from "#util/hash.ts";
 import { type Map_, nameFrom } from "./written-values.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import { invalid } from "#api/validation/rule.ts";
-import type { Work } from "#api/work.ts";
+import type { Work } from "#util/work.ts";
 import type { FieldError } from "./field-error.ts";
 import type { ActionPlan, WorkflowPlan } from "./plan.ts";
 

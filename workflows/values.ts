@@ -1,6 +1,6 @@
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { whyBad } from "#machines/workflow-run-status.ts";
+import { whyBad } from "#machines/workflow-run/status.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
 import type { Progress } from "./expressions/functions.ts";
 import type { JobPlan, RunValues, StrategyPlan, WorkflowPlan } from "./plan.ts";

@@ -1,5 +1,5 @@
 /** Helpers for reading values that are written in a workflow file, and for deriving names from them. */
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 
 export type Map_ = Readonly<Record<string, unknown>>;
 

@@ -5,9 +5,9 @@
  * Components of earlier releases preserve `status.history` but do not add to it. Their transitions are read from the timestamps,
  * and the next current writer stores them. The order does not depend on the clocks of different writers.
  */
-import { jsonEqual } from "../json.ts";
+import { jsonEqual } from "#util/json.ts";
+import { parseTime } from "#util/time.ts";
 import type { Transition } from "../kinds/history.ts";
-import { parseTime } from "../time.ts";
 import { impliedTransitions, type KindWithHistory, type ObjectsWithHistory } from "./implied.ts";
 import { maxHistory } from "./limit.ts";
 

@@ -1,4 +1,4 @@
-import { formatDuration, maxDurationMs, parseDuration } from "../duration.ts";
+import { formatDuration, maxDurationMs, parseDuration } from "#util/duration.ts";
 import type { FieldError } from "../field-error.ts";
 import { invalid } from "./rule.ts";
 

@@ -3,9 +3,9 @@
  * workflow's graph and expressions are elsewhere. Their errors have the same shape, and the caller appends them.
  */
 
+import { jsonEqual } from "#util/json.ts";
 import { type Kind, kinds } from "../crd/kinds.ts";
 import type { FieldError } from "../field-error.ts";
-import { jsonEqual } from "../json.ts";
 import type { Batch } from "../kinds/batch.ts";
 import type { FunctionResource } from "../kinds/function.ts";
 import type { Run } from "../kinds/run.ts";

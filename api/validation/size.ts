@@ -1,4 +1,4 @@
-import { isDeeper, jsonBytes } from "../json.ts";
+import { isDeeper, jsonBytes } from "#util/json.ts";
 import type { Rule } from "./rule.ts";
 import { tooLong } from "./rule.ts";
 

@@ -7,7 +7,7 @@ import { createRequire, getCompileCacheDir } from "node:module";
 import { join } from "node:path";
 import { Script } from "node:vm";
 import { crc32 } from "node:zlib";
-import { tryOrUndefined } from "../../api/fallback.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 
 /** V8 compares only the length of the source. This small file has no content hash in its name, so it must not be cached. */
 const entry = "./krt-main.cjs";

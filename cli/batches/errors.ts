@@ -1,5 +1,5 @@
 /** Shows the errors of a Batch's failed items, grouped by cause. */
-import { errorMessage } from "#api/error-message.ts";
+
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
 import { withArchive } from "#kube/archive-client.ts";
@@ -9,6 +9,7 @@ import { printable } from "#sdk/text.ts";
 import type { Failure } from "#sdk/workflows/failures.ts";
 import { usedBy } from "#sdk/workflows/used-runs.ts";
 import type { WholeRun } from "#sdk/workflows/watch-run.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { count } from "./progress.ts";
 
 const maxShownGroups = 10;

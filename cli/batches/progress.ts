@@ -1,6 +1,6 @@
-import { formatDuration } from "#api/duration.ts";
 import type { BatchInfo } from "#api/gateway/batches.ts";
 import { printable } from "#sdk/text.ts";
+import { formatDuration } from "#util/duration.ts";
 import type { Environment } from "../environment.ts";
 
 const barWidth = 20;

@@ -1,5 +1,4 @@
 import { causeIn } from "#api/causes.ts";
-import { errorMessage } from "#api/error-message.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { ownResources, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { namespaces } from "#kube/builtin.ts";
@@ -7,6 +6,7 @@ import { createSummaryClient } from "#kube/client.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { closest } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";

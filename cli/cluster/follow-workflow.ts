@@ -1,4 +1,3 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
@@ -10,6 +9,7 @@ import { followSteps } from "#sdk/workflows/follow-steps.ts";
 import { type StepRun, stepRuns } from "#sdk/workflows/step-runs.ts";
 import { renderTree } from "#sdk/workflows/tree.ts";
 import { type WholeRun, watchWorkflowRun } from "#sdk/workflows/watch-run.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { Display } from "../progress/display.ts";

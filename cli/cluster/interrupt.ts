@@ -1,4 +1,4 @@
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { wasAbortedBy } from "../aborted.ts";
 import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";

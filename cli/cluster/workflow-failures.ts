@@ -1,11 +1,11 @@
 import { isFromArchive } from "#api/archive-api.ts";
-import { errorMessage } from "#api/error-message.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { fromStart } from "#sdk/logs/logs.ts";
 import { printable } from "#sdk/text.ts";
 import { failuresOf, hasFailed } from "#sdk/workflows/failures.ts";
 import type { WholeRun } from "#sdk/workflows/watch-run.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { batchOfFailure, readErrorLines } from "../batches/errors.ts";
 import { Tails } from "../progress/tails.ts";
 import { workflowFailureLines } from "../summary/failures.ts";

@@ -1,12 +1,12 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { isBatchDone } from "#api/batches.ts";
-import { parseSelection } from "#api/index-set.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
 import { ErrorGrouper } from "#sdk/batch-errors.ts";
 import { batchInfoOf, changeBatch, retryBatch } from "#sdk/batches/batches.ts";
 import { OutputFolder } from "#sdk/batches/output-folder.ts";
 import { resultPages } from "#sdk/batches/results.ts";
+import { parseSelection } from "#util/index-set.ts";
 import { errorLines } from "../batches/errors.ts";
 import { reportSaved, withFileErrors } from "../batches/files.ts";
 import { failureLine, outcomeLines, printPage } from "../batches/follow.ts";

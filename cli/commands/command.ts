@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { maxDurationMs, parseDuration } from "#api/duration.ts";
 import { labelForm, qualifiedName } from "#api/names.ts";
+import { maxDurationMs, parseDuration } from "#util/duration.ts";
 import { suggestion } from "../closest.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { encodeE2bKey, maxE2bNamespaceLength, noE2bDomain } from "#api/e2b.ts";
-import { sha256 } from "#api/hash.ts";
+import { sha256 } from "#util/hash.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { expiryOf } from "../cluster/token-expiry.ts";

@@ -1,6 +1,5 @@
 import { Option } from "commander";
 import { maxItems, maxParallelism } from "#api/batch-limits.ts";
-import { formatDuration } from "#api/duration.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import { batches, runtimes } from "#api/resources.ts";
 import { isForbidden } from "#kube/transport.ts";
@@ -11,6 +10,7 @@ import { OutputFolder } from "#sdk/batches/output-folder.ts";
 import { specOfWork } from "#sdk/batches/work.ts";
 import { FunctionCodeError } from "#sdk/functions/code.ts";
 import { uploadThroughApi } from "#sdk/source/upload.ts";
+import { formatDuration } from "#util/duration.ts";
 import { warnAboutLanguage } from "../advice/script-language.ts";
 import { type FileFlags, readInputFiles, withFileErrors } from "../batches/files.ts";
 import { followBatch } from "../batches/follow.ts";

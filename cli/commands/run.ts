@@ -1,7 +1,7 @@
-import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { createRun } from "#sdk/runs/runs.ts";
+import { formatDuration } from "#util/duration.ts";
 import { warnAboutLanguage } from "../advice/script-language.ts";
 import { inCluster } from "../cluster/context.ts";
 import { followRun } from "../cluster/follow-run.ts";

@@ -1,10 +1,10 @@
 import { archivedWorkflowRuns, archiveSelector } from "#api/archive-api.ts";
-import { parseDuration } from "#api/duration.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { listArchived } from "#kube/archive-client.ts";
 import { StatusError } from "#kube/transport.ts";
+import { parseDuration } from "#util/duration.ts";
+import { timestamp } from "#util/time.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";

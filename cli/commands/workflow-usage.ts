@@ -1,9 +1,9 @@
-import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { size } from "#sdk/text.ts";
 import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
+import { formatDuration } from "#util/duration.ts";
 import { inCluster } from "../cluster/context.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";

@@ -5,11 +5,11 @@ import { hasArchiveFinalizer } from "#api/archive-state.ts";
 import { labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { parseTime } from "#api/time.ts";
 import { leases, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
+import { parseTime } from "#util/time.ts";
 import { broken, type Check, type Finding, orFine, warning } from "./finding.ts";
 import { deployments } from "./platform.ts";
 

@@ -2,9 +2,9 @@
 import { X509Certificate } from "node:crypto";
 import { labels } from "#api/labels.ts";
 import type { Condition, ObjectMeta } from "#api/meta.ts";
-import { parseTime } from "#api/time.ts";
 import { conditionOf, leases, type PodTemplateSpec, secrets } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
+import { parseTime } from "#util/time.ts";
 import { broken, type Check, type CheckContext, type Finding, fine, list, orFine, read, warning } from "./finding.ts";
 import { adviceFor } from "./known-errors.ts";
 

@@ -1,6 +1,6 @@
-import { formatDuration } from "#api/duration.ts";
 import type { Timeline, TimelineEntry } from "#api/history/timeline.ts";
-import { parseTime } from "#api/time.ts";
+import { formatDuration } from "#util/duration.ts";
+import { parseTime } from "#util/time.ts";
 import { tableLines } from "../output/table.ts";
 
 const unknown = "?";

@@ -1,13 +1,13 @@
 import { findCondition } from "#api/conditions.ts";
-import { formatDuration } from "#api/duration.ts";
 import { rollbackTarget } from "#api/functions.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Condition, KubeObject } from "#api/meta.ts";
-import { parseTime } from "#api/time.ts";
 import { lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { nextMoves } from "#machines/lib/reach.ts";
+import { formatDuration } from "#util/duration.ts";
+import { parseTime } from "#util/time.ts";
 import { adviceFor } from "../advice/reason-advice.ts";
 import { historyLines, pathLine } from "./history.ts";
 

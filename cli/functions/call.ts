@@ -1,11 +1,11 @@
 import { causeIn } from "#api/causes.ts";
-import { errorMessage } from "#api/error-message.ts";
 import { functions, runs } from "#api/resources.ts";
 import { StatusError } from "#kube/transport.ts";
 import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
 import { type CallTarget, callFunction } from "#sdk/functions/functions.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { printable } from "#sdk/text.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { type AddCommand, withExamples } from "../commands/command.ts";

@@ -1,5 +1,4 @@
 import { basename, resolve } from "node:path";
-import { formatDuration } from "#api/duration.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { type CodeReader, FunctionCodeError, isRepository, specOfCode } from "#sdk/functions/code.ts";
 import { deployFunction } from "#sdk/functions/deploy.ts";
@@ -7,6 +6,7 @@ import { hasScaling, type Scaling } from "#sdk/functions/scaling.ts";
 import { sourceOf } from "#sdk/source/source.ts";
 import { uploadThroughApi } from "#sdk/source/upload.ts";
 import { size } from "#sdk/text.ts";
+import { formatDuration } from "#util/duration.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import {
   type AddCommand,

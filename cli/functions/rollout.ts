@@ -1,6 +1,5 @@
 /** What the commands that start a rollout have in common: their flags, their progress and their errors. */
 import { type Command, Option } from "commander";
-import { formatDuration } from "#api/duration.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import type { RolloutOptions } from "#sdk/functions/manage.ts";
@@ -8,6 +7,7 @@ import { FunctionNotReadyError } from "#sdk/functions/rollout.ts";
 import { LineReader } from "#sdk/logs/line-reader.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
 import { printable } from "#sdk/text.ts";
+import { formatDuration } from "#util/duration.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { duration, wholeNumber } from "../commands/command.ts";

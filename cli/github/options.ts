@@ -1,8 +1,8 @@
 /** Validates the flags for GitHub workflows, and reads the files that they name. */
 
-import { errorMessage } from "#api/error-message.ts";
-import { isObject, jsonBytes, parseJson } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { isObject, jsonBytes, parseJson } from "#util/json.ts";
 import { checkRuntimeName } from "#workflows/runtime-name.ts";
 import type { Map_ } from "#workflows/written-values.ts";
 import type { Environment } from "../environment.ts";

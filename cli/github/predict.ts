@@ -1,9 +1,9 @@
 /** Predicts what the controller does with each job, with the controller's own rules, assuming that no job fails. */
 
-import { errorMessage } from "#api/error-message.ts";
-import { isObject } from "#api/json.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { isObject } from "#util/json.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import {
   asksStatus,

@@ -1,5 +1,5 @@
-import { isObject } from "#api/json.ts";
 import { workflows } from "#api/resources.ts";
+import { isObject } from "#util/json.ts";
 import { entries, member } from "../manifests/members.ts";
 import type { Execution, Plan } from "../manifests/plan.ts";
 

@@ -1,10 +1,10 @@
 /** Moves the event and the commit from the Workflows to their runs, because a cluster keeps a Workflow for later runs. */
 
-import { jsonBytes } from "#api/json.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
 import { maxSpecBytes } from "#api/validation/size.ts";
+import { jsonBytes } from "#util/json.ts";
 import { overrideValue } from "#workflows/github/plan/run-values.ts";
 import { importedFrom } from "#workflows/github/repository.ts";
 import type { Manifest } from "../manifests/manifest.ts";

@@ -1,10 +1,11 @@
 /** Submits GitHub workflows without changing the Workflows of the default branch or of other repositories. */
-import { hash8 } from "#api/hash.ts";
+
 import type { Workflow, WorkflowSpec } from "#api/kinds/workflow.ts";
 import { workflows } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import type { Executions } from "#sdk/cluster/executions.ts";
+import { hash8 } from "#util/hash.ts";
 import { importedFrom } from "#workflows/github/repository.ts";
 import { CliError } from "../errors.ts";
 import { type Manifest, nameOf } from "../manifests/manifest.ts";

@@ -1,5 +1,5 @@
-import { timestamp } from "#api/time.ts";
 import { fromStart, type RunLogOptions } from "#sdk/logs/logs.ts";
+import { timestamp } from "#util/time.ts";
 import { inCluster } from "../cluster/context.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";

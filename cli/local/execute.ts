@@ -1,4 +1,4 @@
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import type { Environment, LogFile } from "../environment.ts";
 import { CliError, errorLines } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";

@@ -1,4 +1,3 @@
-import { formatDuration } from "#api/duration.ts";
 import type { LogRecord } from "#api/log-record.ts";
 import { Once } from "#api/log-repeats.ts";
 import type { Logger } from "#kube/ports.ts";
@@ -7,6 +6,7 @@ import type { Cluster } from "#local/cluster.ts";
 import type { Executions } from "#sdk/cluster/executions.ts";
 import { failuresOf } from "#sdk/workflows/failures.ts";
 import { noneUsed } from "#sdk/workflows/used-runs.ts";
+import { formatDuration } from "#util/duration.ts";
 import { batchOfFailure, readErrorLines } from "../batches/errors.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";

@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
-import { tryOrUndefined } from "#api/fallback.ts";
 import { stateLayout } from "#local/state/layout.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -8,8 +8,8 @@ import {
   visit,
   type Scalar as YamlScalar,
 } from "yaml";
-import { errorMessage } from "#api/error-message.ts";
 import { checkYamlNesting, YamlNestingError } from "#kube/yaml.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { keepWritten } from "./as-written.ts";
 import { locate, valueAt } from "./locate.ts";
 import { locateText } from "./locate-text.ts";

@@ -1,5 +1,5 @@
-import { errorMessage } from "#api/error-message.ts";
 import { decodeText } from "#kube/text-file.ts";
+import { errorMessage } from "#util/error-message.ts";
 import type { InputFiles } from "../environment.ts";
 import { CliError } from "../errors.ts";
 

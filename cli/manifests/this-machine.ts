@@ -1,10 +1,11 @@
 /** Presents this machine as a GitHub Actions runner. */
-import { isObject, jsonEqual } from "#api/json.ts";
+
 import type { GithubSettings } from "#api/kinds/github.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import { isObject, jsonEqual } from "#util/json.ts";
 import { builtinInfo } from "#workflows/built-in-actions.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
 import type { Map_ } from "#workflows/written-values.ts";

@@ -1,6 +1,6 @@
 /** The flags that select the sandbox, which `krt mcp` and `krt mcp config` share. */
 import type { Command } from "commander";
-import { formatDuration } from "#api/duration.ts";
+import { formatDuration } from "#util/duration.ts";
 import { pairs } from "../commands/command.ts";
 import { CliError } from "../errors.ts";
 import { mcpOpenTimeoutMs, type OpenTimeoutFlags, withOpenTimeout } from "../sessions/opening.ts";

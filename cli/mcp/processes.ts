@@ -1,9 +1,9 @@
 /** The tools that start, read, list and signal background commands. */
 import type { McpServer, ServerContext } from "@modelcontextprotocol/server";
 import { z } from "zod";
-import { errorMessage } from "#api/error-message.ts";
 import { type Clock, sleep } from "#kube/ports.ts";
 import type { Sandbox, SessionCommand } from "#sdk/sessions/sandbox.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { shellOf } from "./run-command.ts";
 
 type Use = <T>(context: ServerContext, activity: string, work: (session: Sandbox) => Promise<T>) => Promise<T>;

@@ -1,6 +1,6 @@
-import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { printable, size } from "#sdk/text.ts";
+import { formatDuration } from "#util/duration.ts";
 import { fields, identityFields, section, statusFields } from "./describe.ts";
 import { tableLines } from "./table.ts";
 

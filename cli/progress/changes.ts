@@ -1,11 +1,11 @@
-import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isTerminal } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { printable } from "#sdk/text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
+import { formatDuration } from "#util/duration.ts";
+import { parseTime } from "#util/time.ts";
 import { stepLabel } from "./label.ts";
 import { isMany, type View, type Wait } from "./view.ts";
 

@@ -1,9 +1,9 @@
 /** The tables of `krt session list` and `krt session snapshot list`. */
 
-import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { SessionSnapshot } from "#api/kinds/session-snapshot.ts";
 import { sessionInfoOf } from "#sdk/sessions/info.ts";
+import { formatDuration } from "#util/duration.ts";
 import type { VerbFlags } from "../kinds/types.ts";
 import { labelPairs, type TableColumn } from "../output/format.ts";
 

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { formatDuration } from "#api/duration.ts";
 import { describeWaiting, type SessionWaiting } from "#sdk/sessions/opening.ts";
 import { printable } from "#sdk/text.ts";
+import { formatDuration } from "#util/duration.ts";
 import { duration } from "../commands/command.ts";
 import type { Environment } from "../environment.ts";
 

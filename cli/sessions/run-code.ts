@@ -1,8 +1,8 @@
 /** `krt session run-code` */
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { errorMessage } from "#api/error-message.ts";
 import type { CodeInterpreter, CodeLanguage, CodeResult } from "#sdk/sessions/code.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { scriptLanguage } from "../advice/script-language.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";

@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
-import { tryOrUndefined, unlessErrno } from "#api/fallback.ts";
 import { podMark } from "#local/node/processes.ts";
+import { tryOrUndefined, unlessErrno } from "#util/fallback.ts";
 import type { Machine } from "../environment.ts";
 import { makeDirectory } from "./make-directory.ts";
 

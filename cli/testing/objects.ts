@@ -1,7 +1,7 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import { timestamp } from "#api/time.ts";
+import { timestamp } from "#util/time.ts";
 
 /** The wall-clock time at which the tests start. */
 export const start = Date.parse("2026-01-01T00:00:00Z");

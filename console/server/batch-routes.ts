@@ -1,7 +1,6 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { ItemResult, type ResultsPage } from "#api/gateway/batches.ts";
-import { formatIndexes, lowest } from "#api/index-set.ts";
 import { unpackIndexes } from "#api/packed-indexes.ts";
 import { batches } from "#api/resources.ts";
 import { resultsPath } from "#api/results-api.ts";
@@ -10,6 +9,7 @@ import { addRoute } from "#process/routes.ts";
 import { readBatchErrors } from "#sdk/batch-errors.ts";
 import { changeBatch, retryBatch } from "#sdk/batches/batches.ts";
 import { requestFromStore } from "#sdk/source/upload.ts";
+import { formatIndexes, lowest } from "#util/index-set.ts";
 import { BatchPermissions, ItemErrors } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
 import { mayCaller } from "./permissions.ts";

@@ -1,6 +1,6 @@
-import { isObject } from "#api/json.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { isObject } from "#util/json.ts";
 
 /**
  * Fills in the references to `github` and `vars` in the name of a job or step. The page fills in `matrix` and `inputs`.

@@ -1,12 +1,12 @@
 import { checkSchema } from "#api/check-schema.ts";
-import { errorMessage } from "#api/error-message.ts";
-import { isObject, parseJson } from "#api/json.ts";
 import { type LogItem, logsGroup, startCursor } from "#api/log-api.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import type { BasePorts, Cancel } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { isObject, parseJson } from "#util/json.ts";
 import {
   type Ask,
   heartbeatId,

@@ -1,8 +1,8 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { KubeObject, ObjectMeta } from "#api/meta.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { errorMessage } from "#util/error-message.ts";
 
 /** authorization.k8s.io/v1 ResourceAttributes. */
 export interface ResourceAttributes {

@@ -1,6 +1,4 @@
 import { checkSchema } from "#api/check-schema.ts";
-import { errorMessage } from "#api/error-message.ts";
-import { parseJson } from "#api/json.ts";
 import { runs } from "#api/resources.ts";
 import {
   type ClientMessage,
@@ -11,6 +9,8 @@ import {
 } from "#api/session-api.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { type MessageSocket, SocketClosedError, StatusError, TransportError } from "#kube/transport.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { parseJson } from "#util/json.ts";
 import { loginExpiredCode, type TerminalFrame, type TerminalNotice } from "../protocol.ts";
 import { RelayedFrame } from "../socket-schemas.ts";
 import { type Caller, whenAccessEnds } from "./authentication.ts";

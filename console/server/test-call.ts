@@ -1,4 +1,3 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { Clock } from "#kube/ports.ts";
 import { StatusError } from "#kube/transport.ts";
 import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
@@ -6,6 +5,7 @@ import { CallsNotServedError, throughApiServer } from "#sdk/functions/call-route
 import { type CallAnswer, type CallRoute, callFunction } from "#sdk/functions/functions.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { NotConnectedError } from "#sdk/gateway/gateway.ts";
+import { errorMessage } from "#util/error-message.ts";
 import type { TestCall, TestCallResult } from "../protocol.ts";
 import type { ClusterAccess } from "./authenticator.ts";
 

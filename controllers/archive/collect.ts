@@ -5,12 +5,12 @@ import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { type KubeObject, keyOf, type ObjectMeta } from "#api/meta.ts";
 import { isTerminal } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import { hasLostJobs } from "#archive/record.ts";
 import type { Informers } from "#controllers/informers.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
+import { parseTime } from "#util/time.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import { maxLevels } from "#workflows/uses.ts";
 

@@ -5,15 +5,15 @@ import { withKstatus } from "#api/kstatus.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { interruptChildren } from "#archive/interrupted.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
-import { withHistory } from "#machines/history.ts";
-import { interruptJobs } from "#machines/interrupt.ts";
+import { withHistory } from "#machines/lib/history.ts";
 import { step, type TakenTransition } from "#machines/lib/settle.ts";
+import { interruptJobs } from "#machines/workflow-run/interrupt.ts";
 import {
   restoreWorkflowRun,
   type WorkflowRunEvent,
   workflowRunMachine,
   workflowRunStatus,
-} from "#machines/workflow-run.ts";
+} from "#machines/workflow-run/machine.ts";
 
 const message = "the WorkflowRun was deleted before it finished";
 

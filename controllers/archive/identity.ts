@@ -9,13 +9,13 @@ import {
 } from "#api/archive-identity.ts";
 import { sweepsWithoutArchive } from "#api/archive-references.ts";
 import { archivedAnnotation, isArchived } from "#api/archive-state.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { DatabaseIdentity } from "#archive/port.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import type { PoolSettings } from "#controllers/runtime-pool/index.ts";
 import { type Lease, leases } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { sleep } from "#kube/ports.ts";
+import { jsonEqual } from "#util/json.ts";
 import { patchMetadata } from "./protection.ts";
 
 export interface IdentityTracker {

@@ -1,10 +1,10 @@
 import { hasArchiveFinalizer, isArchived } from "#api/archive-state.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { descriptionOf } from "#archive/record.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { done, type Outcome } from "#kube/outcome.ts";
+import { jsonEqual } from "#util/json.ts";
 import { trim } from "./collect.ts";
 import { isUnarchived } from "./protection.ts";
 

@@ -7,7 +7,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { familyOf, ownerOf } from "#controllers/workflow-run/family.ts";
+import { familyOf, ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
 import { maxLevels } from "#workflows/uses.ts";
 

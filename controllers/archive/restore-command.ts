@@ -1,4 +1,3 @@
-import { timestamp } from "#api/time.ts";
 import { archiveFromEnv } from "#archive/from-env.ts";
 import type { Archive } from "#archive/port.ts";
 import { namespaces } from "#kube/builtin.ts";
@@ -9,6 +8,7 @@ import type { Client } from "#kube/resource.ts";
 import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
 import { apiAccess } from "#process/api-access.ts";
 import { UsageError } from "#process/flags.ts";
+import { timestamp } from "#util/time.ts";
 
 const usageError = (message: string) => new UsageError("restore-archive", message);
 

@@ -1,15 +1,16 @@
 /** Records in the ledger what the chunks have reported. Recording the same report again changes nothing. */
-import { exponentialDelay } from "#api/backoff.ts";
+
 import { type Chunk, type Ledger, resultStoreOf } from "#api/batch-ledger.ts";
 import { firstSegmentOf } from "#api/batches.ts";
-import { intersect, sizeOf, span, subtract, unite } from "#api/index-set.ts";
 import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { unpackIndexes } from "#api/packed-indexes.ts";
 import { isTerminal } from "#api/runs.ts";
-import { clip } from "#api/text.ts";
-import { timestamp } from "#api/time.ts";
-import type { ChunkFailure } from "#machines/batch-status.ts";
+import type { ChunkFailure } from "#machines/batch/status.ts";
+import { exponentialDelay } from "#util/backoff.ts";
+import { intersect, sizeOf, span, subtract, unite } from "#util/index-set.ts";
+import { clip } from "#util/text.ts";
+import { timestamp } from "#util/time.ts";
 import type { Seen } from "./seen.ts";
 
 const maxBackoffMs = 60_000;

@@ -1,7 +1,6 @@
 import type { Chunk, Ledger } from "#api/batch-ledger.ts";
 import { completionsOf, hasItemDirectories, linesOf } from "#api/batches.ts";
 import { groupsAnnotation, inheritedGroups } from "#api/concurrency-groups.ts";
-import { rangesOf } from "#api/index-set.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { ChunkSpec } from "#api/kinds/chunk.ts";
 import type { Run } from "#api/kinds/run.ts";
@@ -11,6 +10,7 @@ import type { New } from "#api/meta.ts";
 import { chunkName } from "#api/names.ts";
 import { packIndexes } from "#api/packed-indexes.ts";
 import { batches } from "#api/resources.ts";
+import { rangesOf } from "#util/index-set.ts";
 
 export type NewChunk = New<Run>;
 

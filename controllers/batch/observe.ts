@@ -1,6 +1,6 @@
-import { sizeOf } from "#api/index-set.ts";
-import type { batchMachine } from "#machines/batch.ts";
+import type { batchMachine } from "#machines/batch/machine.ts";
 import type { Observers } from "#machines/lib/observe.ts";
+import { sizeOf } from "#util/index-set.ts";
 import type { Accounted } from "./account.ts";
 import { storeWorkOf } from "./plan.ts";
 import { resultsKept } from "./result-store.ts";

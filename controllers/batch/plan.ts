@@ -6,12 +6,12 @@
 import { type Chunk, type Ledger, unfinishedOf } from "#api/batch-ledger.ts";
 import { maxChunkItems, maxParallelism } from "#api/batch-limits.ts";
 import { completionsOf, sharedCoresAnnotation } from "#api/batches.ts";
-import { lowest, sizeOf, subtract } from "#api/index-set.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { capacityOf, replicasOf } from "#api/runtimes.ts";
-import { parseTime, timestamp } from "#api/time.ts";
 import type { PassTime, PassTimer } from "#kube/pass-time.ts";
+import { lowest, sizeOf, subtract } from "#util/index-set.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 
 /** Slices start short, so that the first results arrive early. The longest slice is how long another user can wait for a slot. */
 const [minSliceMs, maxSliceMs] = [500, 8000];

@@ -1,13 +1,13 @@
 /** Tracks the failures of each revision, which determine the back-off and the `Degraded` condition. */
 
-import { exponentialDelay } from "#api/backoff.ts";
 import { replicaIndex } from "#api/functions.ts";
 import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
 import type { Reason } from "#api/reasons.ts";
-import { parseTime, timestamp } from "#api/time.ts";
 import type { PassTime } from "#kube/pass-time.ts";
-import * as rollout from "#machines/function-status.ts";
+import * as rollout from "#machines/function/status.ts";
 import { clip } from "#machines/lib/text.ts";
+import { exponentialDelay } from "#util/backoff.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { replicasOf } from "./observe.ts";
 import type { Replica } from "./replicas.ts";
 import type { Seen } from "./seen.ts";

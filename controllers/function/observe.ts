@@ -1,7 +1,7 @@
 import { functionFinalizer } from "#api/labels.ts";
 import { revisionName } from "#api/names.ts";
-import type { functionMachine } from "#machines/function.ts";
-import type { Replicas } from "#machines/function-status.ts";
+import type { functionMachine } from "#machines/function/machine.ts";
+import type { Replicas } from "#machines/function/status.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import { readyReplicas, type Seen } from "./seen.ts";
 

@@ -1,10 +1,10 @@
-import { jsonEqual } from "#api/json.ts";
 import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { Reason } from "#api/reasons.ts";
 import { requestsOf } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
 import type { PassTimer } from "#kube/pass-time.ts";
+import { jsonEqual } from "#util/json.ts";
+import { parseTime } from "#util/time.ts";
 import { forgetTime, hasFailed, isFailing, retryTime } from "./failures.ts";
 import type { Replica } from "./replicas.ts";
 import { deployedRevision, latestRevision, readyReplicas, type Seen, wantedReplicas } from "./seen.ts";

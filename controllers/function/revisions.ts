@@ -1,13 +1,13 @@
 /** Stores the templates of a Function's revisions in ControllerRevisions. */
 import { isReplicaOf, replicaSelector } from "#api/functions.ts";
-import { sha256 } from "#api/hash.ts";
-import { stableJson } from "#api/json.ts";
 import type { FunctionResource, FunctionRevision, FunctionStatus, FunctionTemplate } from "#api/kinds/function.ts";
 import { labels } from "#api/labels.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
+import { sha256 } from "#util/hash.ts";
+import { stableJson } from "#util/json.ts";
 import { childMetadata } from "./replicas.ts";
 
 /** A template can be large, and most passes are caused by replicas, so each cached template is hashed only once. */

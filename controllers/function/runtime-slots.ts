@@ -4,10 +4,10 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
 import { capacityOf } from "#api/runtimes.ts";
-import { parseTime } from "#api/time.ts";
 import { awaitsSlot, type Informers } from "#controllers/informers.ts";
 import { isIsolated } from "#controllers/pods.ts";
 import { conditionOf } from "#kube/builtin.ts";
+import { parseTime } from "#util/time.ts";
 import { keepsReplicas } from "./replicas.ts";
 import type { OpenPod } from "./seen.ts";
 

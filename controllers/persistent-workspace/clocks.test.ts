@@ -2,9 +2,9 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
-import { parseTime, timestamp } from "#api/time.ts";
 import { controllerReference, pods, replicaSets } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { createPersistentWorkspace } from "./index.ts";
 
 const namespace = "default";

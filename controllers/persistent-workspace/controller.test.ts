@@ -3,9 +3,9 @@ import { agentVersions } from "#api/agent-version.ts";
 import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
 import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { controllerReference, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { timestamp } from "#util/time.ts";
 import { createPersistentWorkspace } from "./index.ts";
 
 const namespace = "default";

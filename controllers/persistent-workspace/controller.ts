@@ -19,7 +19,7 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import type { PassTime } from "#kube/pass-time.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
-import { withHistory } from "#machines/history.ts";
+import { withHistory } from "#machines/lib/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import {
@@ -27,7 +27,7 @@ import {
   persistentWorkspaceMachine,
   persistentWorkspaceStatus,
   restorePersistentWorkspace,
-} from "#machines/persistent-workspace.ts";
+} from "#machines/persistent-workspace/machine.ts";
 import { podProgress, type SeenPod } from "./dedicated-pod.ts";
 import { isOfRunningJob, isPending, jobsPerPod, podsForJobs } from "./jobs.ts";
 import { endOfUse, LastUse } from "./last-use.ts";

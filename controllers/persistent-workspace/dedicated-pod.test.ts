@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { timestamp } from "#api/time.ts";
 import { makePod, makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import type { ContainerStatus } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
+import { timestamp } from "#util/time.ts";
 import { podProgress, type SeenPod } from "./dedicated-pod.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");

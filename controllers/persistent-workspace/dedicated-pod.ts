@@ -4,11 +4,11 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { podContainers, servicePrefix } from "#api/pod-layout.ts";
 import { isolatedPodsOf } from "#api/runtimes.ts";
-import { parseTime } from "#api/time.ts";
 import { whyPodIsRejected } from "#api/workspace-pod.ts";
 import { isReady } from "#controllers/pods.ts";
 import { type ContainerStatus, conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import type { PassTime } from "#kube/pass-time.ts";
+import { parseTime } from "#util/time.ts";
 
 /** How long an image may fail to be pulled, because a registry can fail briefly. */
 const pullErrorMs = 60_000;

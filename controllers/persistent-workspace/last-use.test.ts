@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseTime, timestamp } from "#api/time.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { LastUse } from "./last-use.ts";
 
 const bound = { phase: "Bound" as const };

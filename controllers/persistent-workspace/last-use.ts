@@ -1,5 +1,5 @@
 import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
-import { parseTime, timestamp } from "#api/time.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 
 /**
  * The maximum age of a completion time that is trusted, in milliseconds. An older time was written by a slow clock or

@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import type { PersistentWorkspaceSpec, PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
-import { timestamp } from "#api/time.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { passTime } from "#kube/pass-time.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
@@ -11,7 +10,8 @@ import {
   persistentWorkspaceMachine,
   persistentWorkspaceStatus,
   restorePersistentWorkspace,
-} from "#machines/persistent-workspace.ts";
+} from "#machines/persistent-workspace/machine.ts";
+import { timestamp } from "#util/time.ts";
 import { type Seen, workspaceObservers } from "./observe.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");

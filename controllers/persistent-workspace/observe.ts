@@ -1,16 +1,16 @@
-import { fnv1a32 } from "#api/hash.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import { workspacePath } from "#api/names.ts";
 import { dedicatedPaths } from "#api/pod-layout.ts";
-import { parseTime, timestamp } from "#api/time.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { describeEnd, hasEnded, isDeleting, isEvicted, isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { PassTime } from "#kube/pass-time.ts";
 import type { Observers } from "#machines/lib/observe.ts";
-import type { persistentWorkspaceMachine } from "#machines/persistent-workspace.ts";
-import type { LoseReason, WorkspaceFields } from "#machines/persistent-workspace-status.ts";
+import type { persistentWorkspaceMachine } from "#machines/persistent-workspace/machine.ts";
+import type { LoseReason, WorkspaceFields } from "#machines/persistent-workspace/status.ts";
+import { fnv1a32 } from "#util/hash.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import type { PodProgress } from "./dedicated-pod.ts";
 import { isOfRunningJob, maxGrowthWaitMs } from "./jobs.ts";
 

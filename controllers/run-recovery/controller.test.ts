@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { pods } from "#kube/builtin.ts";
 import type { Controller } from "#kube/controller.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { timestamp } from "#util/time.ts";
 import { createRunRecovery } from "./index.ts";
 
 const namespace = "default";

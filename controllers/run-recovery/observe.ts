@@ -1,12 +1,12 @@
 import type { Run } from "#api/kinds/run.ts";
 import { retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
 import { describeEnd, hasEnded, isEvicted, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { PassTime } from "#kube/pass-time.ts";
 import type { Observers } from "#machines/lib/observe.ts";
-import type { LostReason, runMachine } from "#machines/run.ts";
-import type { RunFields } from "#machines/run-status.ts";
+import type { LostReason, runMachine } from "#machines/run/machine.ts";
+import type { RunFields } from "#machines/run/status.ts";
+import { parseTime } from "#util/time.ts";
 
 export interface Seen {
   readonly run: Run;

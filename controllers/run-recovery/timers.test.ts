@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import type { RunStatus } from "#api/kinds/run.ts";
-import { timestamp } from "#api/time.ts";
 import { passTime } from "#kube/pass-time.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
-import { restoreRun, runMachine } from "#machines/run.ts";
+import { restoreRun, runMachine } from "#machines/run/machine.ts";
+import { timestamp } from "#util/time.ts";
 import { recoveryObservers } from "./observe.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");

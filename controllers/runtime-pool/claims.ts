@@ -3,10 +3,10 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { capacityOf } from "#api/runtimes.ts";
-import { parseTime } from "#api/time.ts";
 import { whyPodIsRejected } from "#api/workspace-pod.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { workloadOf } from "#controllers/scheduler/workload.ts";
+import { parseTime } from "#util/time.ts";
 import { fitsInto } from "./demand.ts";
 import type { Claim } from "./isolated.ts";
 

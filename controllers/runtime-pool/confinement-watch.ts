@@ -1,10 +1,10 @@
 import type { ConfinementReport } from "#api/confinement.ts";
-import { tryOrUndefined } from "#api/fallback.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import type { ControllerDeps } from "#controllers/informers.ts";
 import { type Lease, leases, type Pod } from "#kube/builtin.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 
 /**
  * Watches the Leases in which agents report the confinement of their Pods. Agents cannot write to Pods or Runtimes.

@@ -1,7 +1,5 @@
 import { sweepsWithoutArchive } from "#api/archive-references.ts";
 import { isTrue } from "#api/conditions.ts";
-import { hash8 } from "#api/hash.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { PersistentWorkspace, WorkspacePod } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
@@ -19,6 +17,8 @@ import { type Controller, createController } from "#kube/controller.ts";
 import { keysOf } from "#kube/informer.ts";
 import { after, byDeadline, done, type Outcome } from "#kube/outcome.ts";
 import { type PassTimer, passTime } from "#kube/pass-time.ts";
+import { hash8 } from "#util/hash.ts";
+import { jsonEqual } from "#util/json.ts";
 import { autoscale, type SeenScaled } from "./autoscale.ts";
 import type { Backlog } from "./backlog.ts";
 import { claimsOf } from "./claims.ts";

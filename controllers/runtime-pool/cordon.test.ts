@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { annotations, labels } from "#api/labels.ts";
 import { leavingCost, settleMs } from "#api/retirement.ts";
-import { timestamp } from "#api/time.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
+import { timestamp } from "#util/time.ts";
 import { observeCordons, type PlacedPod, type Placement, placementOf, splitCordoned, withCordoned } from "./cordon.ts";
 import { observeEviction } from "./eviction.ts";
 import { observe } from "./observe.ts";

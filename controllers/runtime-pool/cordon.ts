@@ -2,10 +2,10 @@
 
 import { annotations } from "#api/labels.ts";
 import { settleMs } from "#api/retirement.ts";
-import { timestamp } from "#api/time.ts";
 import { isReady } from "#controllers/pods.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
 import type { PassTime } from "#kube/pass-time.ts";
+import { timestamp } from "#util/time.ts";
 import type { ScaledPod } from "./autoscale.ts";
 import { drainingSince, haveDrainedFor, isGone, isLeaving, livingOf, type Plan, type PoolChange } from "./observe.ts";
 

@@ -3,12 +3,12 @@ import { findCondition } from "#api/conditions.ts";
 import { labels } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { createInformers } from "#controllers/informers.ts";
 import { controllerReference, type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { timestamp } from "#util/time.ts";
 import { poolEffects } from "./effects.ts";
 import { createRuntimePool } from "./index.ts";
 

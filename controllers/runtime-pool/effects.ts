@@ -1,11 +1,9 @@
-import { hash8 } from "#api/hash.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { replicaSetName } from "#api/names.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { leavingCost } from "#api/retirement.ts";
-import { timestamp } from "#api/time.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
 import {
   controllerReference,
@@ -18,6 +16,8 @@ import {
 import { isTerminating } from "#kube/events.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
+import { hash8 } from "#util/hash.ts";
+import { timestamp } from "#util/time.ts";
 import type { Marks, Plan, PoolChange } from "./observe.ts";
 import { type Problem, refusal } from "./problem.ts";
 

@@ -1,9 +1,9 @@
 import { findCondition } from "#api/conditions.ts";
-import { formatDuration } from "#api/duration.ts";
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import type { Condition } from "#api/meta.ts";
 import type { Reason } from "#api/reasons.ts";
 import { autoscalingOf } from "#api/runtimes.ts";
+import { formatDuration } from "#util/duration.ts";
 
 export interface PoolEvent {
   readonly type: "Normal" | "Warning";

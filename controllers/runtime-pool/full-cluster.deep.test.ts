@@ -5,11 +5,11 @@ import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { isMarkedForRemoval } from "#api/retirement.ts";
-import { timestamp } from "#api/time.ts";
 import { controllerOf } from "#controllers/informers.ts";
 import { isDraining, isReady } from "#controllers/pods.ts";
 import { controllerReference, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { timestamp } from "#util/time.ts";
 import { createRuntimePool } from "./index.ts";
 
 const namespace = "default";

@@ -8,10 +8,10 @@
  */
 
 import { annotations } from "#api/labels.ts";
-import { parseTime } from "#api/time.ts";
 import { hasEnded, isDeleting, isReady, reservationOf } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import type { PassTimer } from "#kube/pass-time.ts";
+import { parseTime } from "#util/time.ts";
 import { observeQuota, type Plan, type PoolChange, type PoolPod } from "./observe.ts";
 
 /** How long a finished Pod is kept for log readers and for an assignment in flight, in milliseconds. */

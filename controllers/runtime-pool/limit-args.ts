@@ -1,10 +1,11 @@
 /** The executor's flags for the Runtime's default limits, and for the storage that it must keep from filling up. */
-import { stableJson } from "#api/json.ts";
+
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { limitAmounts, type StorageBudget } from "#api/limits.ts";
 import { podPaths, podVolumes } from "#api/pod-layout.ts";
 import { wholeNumber } from "#api/quantity.ts";
 import type { Container, PodSpec, Volume } from "#kube/builtin.ts";
+import { stableJson } from "#util/json.ts";
 import { type ClusterSettings, platformContainer } from "./on-cluster.ts";
 
 /** The executor cannot see container logs, which count as ephemeral storage. By default, the kubelet keeps five files of 10 MiB. */

@@ -1,8 +1,8 @@
-import { jsonEqual } from "#api/json.ts";
 import { labels } from "#api/labels.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { type Node, nodes } from "#kube/builtin.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
+import { jsonEqual } from "#util/json.ts";
 import { drainTaintsOf } from "./cordon.ts";
 
 /** @param wake called with the key of each Runtime that has a Pod on a node that is cordoned or uncordoned */

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { annotations } from "#api/labels.ts";
 import { leavingCost } from "#api/retirement.ts";
-import { timestamp } from "#api/time.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
+import { timestamp } from "#util/time.ts";
 import { observe, type PoolPod, type Seen } from "./observe.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");

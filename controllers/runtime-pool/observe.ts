@@ -1,9 +1,9 @@
 import { annotations } from "#api/labels.ts";
 import { leavingCost, settleMs } from "#api/retirement.ts";
-import { parseTime } from "#api/time.ts";
 import { hasEnded, isDeleting, isReady as isPodReady } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import type { PassTime, PassTimer } from "#kube/pass-time.ts";
+import { parseTime } from "#util/time.ts";
 import { quotaRetryMs, quotaRetryTime, shortageOf } from "./shortage.ts";
 
 /** A Pod of the pool and what it holds. */

@@ -1,5 +1,4 @@
 import { agentVersions } from "#api/agent-version.ts";
-import { stableJson } from "#api/json.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { podContainers, podPaths, podPorts, podVolumes, referencePaths } from "#api/pod-layout.ts";
@@ -8,6 +7,7 @@ import type { Container, Open, PodTemplateSpec, Volume, VolumeMount } from "#kub
 import { storeAccess } from "#stores/descriptors.ts";
 import type { PreviousCluster } from "#stores/port.ts";
 import { previousClustersArgs } from "#stores/previous-clusters.ts";
+import { stableJson } from "#util/json.ts";
 import { identityName } from "./identity.ts";
 import { limitArgs } from "./limit-args.ts";
 import {

@@ -3,14 +3,14 @@
  */
 
 import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { podContainers, podVolumes } from "#api/pod-layout.ts";
-import { parseTime } from "#api/time.ts";
 import type { PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
 import type { PassTime } from "#kube/pass-time.ts";
 import { storeAccess, storeOfPod } from "#stores/descriptors.ts";
+import { jsonEqual } from "#util/json.ts";
+import { parseTime } from "#util/time.ts";
 import type { Plan } from "./observe.ts";
 
 /** Used instead of a template hash for the reader's ReplicaSet, which is not part of the pool. */

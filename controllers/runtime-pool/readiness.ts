@@ -2,10 +2,10 @@
 
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { autoscalingOf, isolatedPodsOf } from "#api/runtimes.ts";
-import { parseTime } from "#api/time.ts";
 import { isDraining, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import type { PassTime } from "#kube/pass-time.ts";
+import { parseTime } from "#util/time.ts";
 import { isGone, type Rollout, type Seen } from "./observe.ts";
 
 /** How long an error may last before it counts as permanent. A registry or an admission webhook can fail briefly. */

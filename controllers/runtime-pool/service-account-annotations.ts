@@ -1,9 +1,10 @@
 /** How `spec.serviceAccount.annotations` of a Runtime reaches its ServiceAccount and its Pods. */
-import { hash8 } from "#api/hash.ts";
-import { stableJson } from "#api/json.ts";
+
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import type { KubeObject, New } from "#api/meta.ts";
+import { hash8 } from "#util/hash.ts";
+import { stableJson } from "#util/json.ts";
 
 type Annotations = Readonly<Record<string, string>>;
 

@@ -1,8 +1,8 @@
 /** Detects that the cluster or a quota has no capacity for the Pods of a ReplicaSet. */
 import { annotations } from "#api/labels.ts";
-import { parseTime } from "#api/time.ts";
 import { isDeleting } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
+import { parseTime } from "#util/time.ts";
 
 /** The messages of kube-scheduler that removing another Pod can resolve. A missing claim or a wrong node selector is not a shortage. */
 const occupied =

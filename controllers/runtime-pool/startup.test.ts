@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { timestamp } from "#api/time.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
+import { timestamp } from "#util/time.ts";
 import { observeStartup } from "./startup.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");

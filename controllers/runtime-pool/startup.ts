@@ -3,10 +3,10 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { podContainers } from "#api/pod-layout.ts";
-import { parseTime } from "#api/time.ts";
 import { hasEnded, isDeleting, isIsolated, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
 import type { PassTime } from "#kube/pass-time.ts";
+import { parseTime } from "#util/time.ts";
 import type { Problem } from "./problem.ts";
 
 /** How long the kubelet has to create a Pod's sandbox, and how long the agent has to reach the executor. */

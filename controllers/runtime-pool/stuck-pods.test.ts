@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { timestamp } from "#api/time.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
+import { timestamp } from "#util/time.ts";
 import { observeStuckPods } from "./stuck-pods.ts";
 
 function planOf({ unreadyAt = 10_000, now = 100_000, replicas = 1, holder = undefined as string | undefined }) {

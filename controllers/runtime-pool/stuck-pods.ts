@@ -4,9 +4,9 @@
  */
 
 import { podContainers } from "#api/pod-layout.ts";
-import { parseTime } from "#api/time.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
 import type { PassTime } from "#kube/pass-time.ts";
+import { parseTime } from "#util/time.ts";
 import { livingOf, type Plan, type Seen } from "./observe.ts";
 
 /** Longer than the executor's watchdog takes to restart its container. */

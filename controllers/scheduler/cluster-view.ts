@@ -1,4 +1,3 @@
-import { jsonEqual } from "#api/json.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { group, labels } from "#api/labels.ts";
@@ -7,6 +6,7 @@ import { capacityOf } from "#api/runtimes.ts";
 import { reservationOf } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { describeStore } from "#stores/descriptors.ts";
+import { jsonEqual } from "#util/json.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Objects } from "./objects.ts";
 import { type PodView, podKey, viewPod } from "./pod-view.ts";

@@ -1,7 +1,7 @@
 import { requiredAgentVersion } from "#api/agent-version.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { isTerminal } from "#api/runs.ts";
+import { jsonEqual } from "#util/json.ts";
 import { Claims, claimMs } from "./claims.ts";
 import { ClusterView, type Waker } from "./cluster-view.ts";
 import { type Decision, decide, lacksOnlyCapacity } from "./decide.ts";

@@ -1,5 +1,5 @@
-import { stableJson } from "#api/json.ts";
 import type { LabelSelector } from "#api/kinds/run.ts";
+import { stableJson } from "#util/json.ts";
 
 export type Labels = Readonly<Record<string, string>>;
 

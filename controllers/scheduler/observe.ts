@@ -2,8 +2,8 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WaitingReason } from "#api/reasons.ts";
 import { requestsOf } from "#api/runs.ts";
 import type { Observers } from "#machines/lib/observe.ts";
-import type { runMachine } from "#machines/run.ts";
-import { isDue } from "#machines/run-status.ts";
+import type { runMachine } from "#machines/run/machine.ts";
+import { isDue } from "#machines/run/status.ts";
 import { invalidRequests } from "./policies/pending.ts";
 
 /** The scheduler's decision about a Run. The statechart checks it against the Run's current state when the write begins. */

@@ -1,4 +1,4 @@
-import { exponentialDelay } from "#api/backoff.ts";
+import { exponentialDelay } from "#util/backoff.ts";
 
 /** How long to wait for the newer version of a Run after a conflict, in case its event does not come. */
 const staleMs = 1000;

@@ -1,5 +1,4 @@
 import { agentVersionOf } from "#api/agent-version.ts";
-import { parseJson } from "#api/json.ts";
 import { annotations, group, labels } from "#api/labels.ts";
 import { isReservedVolume, podContainers, podVolumes } from "#api/pod-layout.ts";
 import { type Amounts, wholeNumbers } from "#api/quantity.ts";
@@ -8,6 +7,7 @@ import { capacityOf } from "#api/runtimes.ts";
 import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { describeStore, storeOfPod } from "#stores/descriptors.ts";
+import { parseJson } from "#util/json.ts";
 import { poolKey } from "./workload.ts";
 
 /**

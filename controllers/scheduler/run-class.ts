@@ -1,4 +1,4 @@
-import { stableJson } from "#api/json.ts";
+import { stableJson } from "#util/json.ts";
 import type { Waiting } from "./explain.ts";
 import { FairOrder } from "./fair-order.ts";
 import type { Share } from "./shares.ts";

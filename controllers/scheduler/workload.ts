@@ -4,7 +4,7 @@ import { annotations, nodeTopology } from "#api/labels.ts";
 import type { Amounts } from "#api/quantity.ts";
 import { referenceKey, referencesOf } from "#api/references.ts";
 import { modeOf, requestsOf } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
+import { parseTime } from "#util/time.ts";
 import { compileSelector, type Labels, type Selector } from "./label-selector.ts";
 
 export interface Weighted {

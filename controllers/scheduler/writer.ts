@@ -1,5 +1,4 @@
 import { agentVersions } from "#api/agent-version.ts";
-import { exponentialDelay } from "#api/backoff.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { withKstatus, withoutReconciling } from "#api/kstatus.ts";
 import { runs } from "#api/resources.ts";
@@ -9,10 +8,11 @@ import { diffMergePatch } from "#kube/json.ts";
 import { type Clock, type Logger, sleep } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isConflict, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
-import { withHistory } from "#machines/history.ts";
+import { withHistory } from "#machines/lib/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
-import { restoreRun, runMachine, runStatus } from "#machines/run.ts";
+import { restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
+import { exponentialDelay } from "#util/backoff.ts";
 import type { Task, WriteResult } from "./engine.ts";
 import { schedulerObservers } from "./observe.ts";
 

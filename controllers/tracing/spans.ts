@@ -3,8 +3,8 @@
  * leaves no gap.
  */
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
 import type { Informers } from "#controllers/informers.ts";
+import { parseTime } from "#util/time.ts";
 import { maxLevels } from "#workflows/uses.ts";
 
 export interface SpanTree {

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { controllerReference } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { timestamp } from "#util/time.ts";
 import { createRunTtl, createWorkflowRunTtl } from "./index.ts";
 
 let plane: ControlPlane;

@@ -5,16 +5,16 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { batches, runs, sessionSnapshots, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { familyOf, ownerOf } from "#controllers/workflow-run/family.ts";
+import { familyOf, ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import type { Informer } from "#kube/informer.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
+import { parseTime } from "#util/time.ts";
 
 /** An object that is deleted some time after its end. */
 type Finishable = KubeObject & { readonly spec: { ttlSecondsAfterFinished?: number; ttlSeconds?: number } };

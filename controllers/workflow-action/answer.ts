@@ -3,7 +3,6 @@ import type { AppliedAction } from "#api/kinds/workflow-run.ts";
 import { withKstatus } from "#api/kstatus.ts";
 import { workflowActions } from "#api/resources.ts";
 import { withStatus } from "#api/status.ts";
-import { parseTime } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent, type StatusEvent } from "#controllers/status-events.ts";
 import { orNothing } from "#kube/or-nothing.ts";
@@ -14,7 +13,8 @@ import {
   type WorkflowActionEvent,
   workflowActionMachine,
   workflowActionStatus,
-} from "#machines/workflow-action.ts";
+} from "#machines/workflow-action/machine.ts";
+import { parseTime } from "#util/time.ts";
 
 /** The result of a WorkflowAction. */
 export type Answer = Omit<AppliedAction, "uid" | "name" | "action">;

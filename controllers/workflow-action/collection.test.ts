@@ -1,9 +1,9 @@
 /** Processed WorkflowActions are deleted after their TTL and not before. Pending WorkflowActions are kept. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import type { FaultRequest } from "#apiserver/index.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { timestamp } from "#util/time.ts";
 
 let world: ActionWorld;
 const start = async (actionTtlSeconds: number) => {

@@ -1,7 +1,6 @@
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import { parseTime } from "#api/time.ts";
 import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
@@ -10,6 +9,7 @@ import { keysOf } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
+import { parseTime } from "#util/time.ts";
 import { createAnswering } from "./answer.ts";
 import { targetObservers } from "./observe-target.ts";
 import { isTarget, needsArchive, rejectionOf } from "./rejection.ts";

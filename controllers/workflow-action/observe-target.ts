@@ -1,7 +1,7 @@
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Observers } from "#machines/lib/observe.ts";
-import type { workflowActionMachine } from "#machines/workflow-action.ts";
+import type { workflowActionMachine } from "#machines/workflow-action/machine.ts";
 
 export interface TargetSeen {
   readonly action: WorkflowAction;

@@ -1,9 +1,9 @@
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { timestamp } from "#api/time.ts";
 import { nextEvent, type Observers } from "#machines/lib/observe.ts";
 import { step } from "#machines/lib/settle.ts";
-import { restoreWorkflowAction, workflowActionMachine } from "#machines/workflow-action.ts";
+import { restoreWorkflowAction, workflowActionMachine } from "#machines/workflow-action/machine.ts";
+import { timestamp } from "#util/time.ts";
 import type { Answer } from "./answer.ts";
 import { targetObservers } from "./observe-target.ts";
 

@@ -1,9 +1,9 @@
 import { creatorOf } from "#api/action-creator.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
 import { labelValue } from "#api/names.ts";
+import { jsonEqual } from "#util/json.ts";
 
 /**
  * Returns the patch that records the last action and its actor on a WorkflowRun, or undefined if they are already

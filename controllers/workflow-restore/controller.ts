@@ -14,8 +14,8 @@ import {
   rejectionOf,
 } from "#controllers/workflow-action/index.ts";
 import { inOrder } from "#controllers/workflow-run/actions/drain.ts";
-import { ownerOf } from "#controllers/workflow-run/family.ts";
-import { createSources } from "#controllers/workflow-run/source.ts";
+import { ownerOf } from "#controllers/workflow-run/run/family.ts";
+import { createSources } from "#controllers/workflow-run/run/source.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { orNothing } from "#kube/or-nothing.ts";

@@ -1,9 +1,9 @@
 import { hasArchiveFinalizer } from "#api/archive-state.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
 import type { Observers } from "#machines/lib/observe.ts";
-import type { workflowActionMachine } from "#machines/workflow-action.ts";
+import type { workflowActionMachine } from "#machines/workflow-action/machine.ts";
+import { parseTime } from "#util/time.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
 
 export interface ArchiveSeen {

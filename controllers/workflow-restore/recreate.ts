@@ -1,5 +1,5 @@
 /** Recreates the objects of an archived run. Every step is idempotent, and the status of the top-level run is written last. */
-import { jsonEqual } from "#api/json.ts";
+
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { withKstatus } from "#api/kstatus.ts";
 import { annotations, labels } from "#api/labels.ts";
@@ -8,10 +8,11 @@ import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import type { ControllerDeps } from "#controllers/informers.ts";
-import { writeStatus } from "#controllers/workflow-run/write-status.ts";
+import { writeStatus } from "#controllers/workflow-run/status/write.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { failure, isAlreadyExists, StatusError } from "#kube/transport.ts";
+import { jsonEqual } from "#util/json.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import { childWorkflowRun } from "#workflows/child-workflow-run.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";

@@ -2,10 +2,10 @@ import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasLostJobs } from "#archive/record.ts";
 import { drain } from "#controllers/workflow-run/actions/drain.ts";
-import { Budget } from "#controllers/workflow-run/budget.ts";
-import { withHistory } from "#machines/history.ts";
+import { Budget } from "#controllers/workflow-run/status/budget.ts";
+import { withHistory } from "#machines/lib/history.ts";
 import { step } from "#machines/lib/settle.ts";
-import { restoreWorkflowRun, workflowRunMachine, workflowRunStatus } from "#machines/workflow-run.ts";
+import { restoreWorkflowRun, workflowRunMachine, workflowRunStatus } from "#machines/workflow-run/machine.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
 
 /** Returns the status with which a recreated run continues the statechart of an archived run. */

@@ -1,10 +1,10 @@
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { isBad } from "#machines/derive.ts";
+import { isBad } from "#machines/work/derive.ts";
 import type { Condition } from "#workflows/expressions/compile.ts";
 import { type ConditionResult, evaluateCondition } from "#workflows/expressions/evaluate.ts";
 import type { Progress } from "#workflows/expressions/functions.ts";
 import type { Flag } from "#workflows/plan.ts";
-import type { Values } from "./steps/context.ts";
+import type { Values } from "./step/scope.ts";
 
 /** Summarizes the outcomes of a chain's steps so far. */
 export function progressOfSteps(steps: readonly StepStatus[]): Progress {

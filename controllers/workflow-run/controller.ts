@@ -15,22 +15,22 @@ import { type Informer, keysOf } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import type { ResourceClient } from "#kube/resource.ts";
-import { isActive } from "#machines/derive.ts";
+import { isActive } from "#machines/work/derive.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
 import { createActionInbox } from "./actions/inbox.ts";
-import { advancing, type Effect } from "./advance.ts";
-import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./children.ts";
+import { createEffects, effectsAtOnce } from "./children/effects.ts";
+import { isUnasked, lacksTtl } from "./children/follow-ups.ts";
+import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./children/names.ts";
 import { createGroups } from "./concurrency/groups.ts";
-import { createEffects, effectsAtOnce } from "./effects.ts";
-import { familyOf, ownerOf, waitsForResume } from "./family.ts";
-import { isUnasked, lacksTtl } from "./follow-ups.ts";
 import { gatheringMs, isRoutine, isWide } from "./pace.ts";
 import { createRightOfWay, type Yielding } from "./right-of-way.ts";
-import type { Found, Seen, Source } from "./seen.ts";
-import { createSources } from "./source.ts";
-import { deprecatedUse } from "./spec-fields.ts";
-import { writeStatus } from "./write-status.ts";
+import { advancing, type Effect } from "./run/advance.ts";
+import { deprecatedUse } from "./run/deprecated-fields.ts";
+import { familyOf, ownerOf, waitsForResume } from "./run/family.ts";
+import type { Found, Seen, Source } from "./run/observed-state.ts";
+import { createSources } from "./run/source.ts";
+import { writeStatus } from "./status/write.ts";
 
 export interface WorkflowSettings {
   /** The TTL that a job's workspace gets when the job ends, in seconds. */

@@ -4,7 +4,7 @@
  * measures depend on how long requests queue, so they cost almost nothing if the API server has spare capacity.
  */
 import type { Clock } from "#kube/ports.ts";
-import { effectsAtOnce } from "./effects.ts";
+import { effectsAtOnce } from "./children/effects.ts";
 
 /** A small run that has made no progress for this long has ended, or is executing a long step. */
 export const quietMs = 250;

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from "vitest";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { parseTime } from "#api/time.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { parseTime } from "#util/time.ts";
 import { createWorkflowSchedule } from "./controller.ts";
 
 /**

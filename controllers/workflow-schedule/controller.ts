@@ -1,5 +1,4 @@
 import { findCondition } from "#api/conditions.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { Workflow, WorkflowStatus } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
@@ -17,6 +16,7 @@ import { type Controller, createController } from "#kube/controller.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, asError, done, type Outcome, retry } from "#kube/outcome.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
+import { jsonEqual } from "#util/json.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { nextTime } from "#workflows/schedule.ts";
 import { buildRun, type Decision, decide, type Entry } from "./decide.ts";

@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { timestamp } from "#util/time.ts";
 import { createWorkflowSchedule } from "./controller.ts";
 import { observeSchedules, scheduleEditTime } from "./observed.ts";
 

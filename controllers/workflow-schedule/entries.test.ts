@@ -1,12 +1,12 @@
 import { expect, onTestFinished, test } from "vitest";
-import { hash8 } from "#api/hash.ts";
 import { labels } from "#api/labels.ts";
 import { scheduledRunName } from "#api/names.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { hash8 } from "#util/hash.ts";
+import { timestamp } from "#util/time.ts";
 import { createWorkflowSchedule } from "./controller.ts";
 
 const metadata = { name: "w", namespace: "default" };

@@ -1,6 +1,7 @@
 /** Recognizes the entries of `on.schedule` after an edit. Entries have no names, so they are matched by similarity. */
-import { hash8 } from "#api/hash.ts";
+
 import type { ObservedSchedule } from "#api/kinds/workflow.ts";
+import { hash8 } from "#util/hash.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
 
 /** An unchanged entry outweighs every edited entry. Any two of the other fields outweigh the third. */

@@ -1,7 +1,7 @@
 /** Computes the schedule fields of a Workflow's status. */
 import type { Workflow, WorkflowSpec, WorkflowStatus } from "#api/kinds/workflow.ts";
-import { clip } from "#api/text.ts";
-import { timestamp } from "#api/time.ts";
+import { clip } from "#util/text.ts";
+import { timestamp } from "#util/time.ts";
 import { plainTriggers, type Schedule } from "#workflows/plain/triggers.ts";
 import { upcomingTimes } from "#workflows/upcoming.ts";
 import type { Decision, Entry } from "./decide.ts";

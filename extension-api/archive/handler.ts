@@ -10,13 +10,13 @@ import {
   maxArchivePage,
 } from "#api/archive-api.ts";
 import { referenceReviewsPath } from "#api/archive-references.ts";
-import { isObject } from "#api/json.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { age } from "#kube/human-duration.ts";
 import { compileJsonPath } from "#kube/json-path.ts";
 import type { Clock } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
+import { isObject } from "#util/json.ts";
 import { groups } from "../groups.ts";
 import { parseArchiveQuery } from "./query.ts";
 import type { ArchiveReader, DeleteOptions } from "./reader.ts";

@@ -1,9 +1,9 @@
 import { maxArchivePage } from "#api/archive-api.ts";
-import { errorMessage } from "#api/error-message.ts";
 import { type FieldRequirement, parseFieldSelector } from "#api/field-selector.ts";
-import { parseTime } from "#api/time.ts";
 import type { ArchiveQuery } from "#archive/port.ts";
 import type { ApiRequest } from "#kube/transport.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { parseTime } from "#util/time.ts";
 import { badRequest } from "../logs/errors.ts";
 
 export interface ListQuery extends ArchiveQuery {

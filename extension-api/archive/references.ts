@@ -1,7 +1,7 @@
 import { maxReviewedEntries, type ReferenceReview } from "#api/archive-references.ts";
-import { isObject } from "#api/json.ts";
 import type { Archive } from "#archive/port.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { isObject } from "#util/json.ts";
 
 /** Answers the request of an agent's sweep. */
 export async function reviewReferences(

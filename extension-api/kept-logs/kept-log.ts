@@ -1,8 +1,8 @@
 import { createGunzip } from "node:zlib";
 import { encodeRecord, linePrefix, maxLineBytes } from "#api/log-record.ts";
-import { timestamp } from "#api/time.ts";
 import { asError } from "#kube/outcome.ts";
 import { through } from "#stores/streams.ts";
+import { timestamp } from "#util/time.ts";
 import { type AgentLog, type KeptAttempts, type LogLine, LogUnavailableError, type Position } from "../logs/ports.ts";
 
 /** Fetches the gzip-compressed lines of an attempt, or undefined if none were stored. */

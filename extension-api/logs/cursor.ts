@@ -1,7 +1,7 @@
-import { hash8 } from "#api/hash.ts";
 import { type LogGroup, startCursor } from "#api/log-api.ts";
 import type { LogStream } from "#api/log-record.ts";
 import { nothingDelivered, type StreamEnds } from "#api/log-repeats.ts";
+import { hash8 } from "#util/hash.ts";
 import { badRequest, expired } from "./errors.ts";
 import type { Position } from "./ports.ts";
 

@@ -1,7 +1,7 @@
 import { causes } from "#api/causes.ts";
-import { errorMessage } from "#api/error-message.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { LogUnavailableError, PodGoneError, PodLogUnreadableError, PositionLostError, TooSlowError } from "./ports.ts";
 
 /** How long a client should wait before retrying, in milliseconds. */

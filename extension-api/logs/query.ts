@@ -1,4 +1,4 @@
-import { parseTime } from "#api/time.ts";
+import { parseTime } from "#util/time.ts";
 import { badRequest } from "./errors.ts";
 
 /** The default and the maximum number of records in a snapshot, or at the start of a followed stream. */

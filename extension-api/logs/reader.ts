@@ -1,9 +1,9 @@
 import { causes } from "#api/causes.ts";
 import type { LogItem } from "#api/log-api.ts";
 import type { RecordLine } from "#api/record-line.ts";
-import { parseTime, timestamp } from "#api/time.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { type LogPosition, start } from "./cursor.ts";
 import { expired, statusErrorOf, statusOf } from "./errors.ts";
 import { FinalOutputWait } from "./final-output.ts";

@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import { isTerminal } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
+import { parseTime } from "#util/time.ts";
 import { type LogPosition, podKey } from "./cursor.ts";
 
 /** Consecutive attempts of a Run whose records are in the log of one Pod. */

@@ -4,8 +4,8 @@ import { describe, expect, test } from "vitest";
 import { groupedStreamType, type LogItem } from "#api/log-api.ts";
 import { encodeRecords } from "#api/log-lines.ts";
 import { encodeMessage, type LogRecord } from "#api/log-record.ts";
-import { timestamp } from "#api/time.ts";
 import { LogWorld, namespace, worldKinds } from "#test/support/log-world.ts";
+import { timestamp } from "#util/time.ts";
 import { parseLogQuery } from "./query.ts";
 
 type Stream = "stdout" | "stderr";

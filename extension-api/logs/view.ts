@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
-import { parseTime } from "#api/time.ts";
 import type { Cancel } from "#kube/ports.ts";
+import { parseTime } from "#util/time.ts";
 import { runKey } from "./cursor.ts";
 import type { Runs } from "./ports.ts";
 import { isOver, type Segment, segmentsOf } from "./segments.ts";

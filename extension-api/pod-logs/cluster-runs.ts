@@ -1,6 +1,6 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { LogUnavailableError, type Runs } from "../logs/ports.ts";
 import { watchedRuns } from "../logs/watched-runs.ts";
 

@@ -1,8 +1,8 @@
 import { queryObjects } from "node:v8";
 import { expect, test } from "vitest";
 import type { LogItem } from "#api/log-api.ts";
-import { timestamp } from "#api/time.ts";
 import { type Followed, LogWorld } from "#test/support/log-world.ts";
+import { timestamp } from "#util/time.ts";
 import { LiveLog } from "./live.ts";
 
 const numbered = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, n) => `line ${from + n}`);

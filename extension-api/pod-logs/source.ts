@@ -1,7 +1,7 @@
-import { errorMessage } from "#api/error-message.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { StatusError, type Transport } from "#kube/transport.ts";
-import { collectAfter } from "#process/garbage-collection.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { collectAfter } from "#util/garbage-collection.ts";
 import { LogUnavailableError, PodGoneError, PodLogUnreadableError } from "../logs/ports.ts";
 
 export interface PodRef {

@@ -1,7 +1,7 @@
-import { jsonProblem, parseJson } from "#api/json.ts";
 import { maxUploadRequestBytes, uploadsRoot, uploadsVersion } from "#api/upload-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
+import { jsonProblem, parseJson } from "#util/json.ts";
 import type { Api } from "../server/https-server.ts";
 import type { StoreAgentDeps } from "../store-agents.ts";
 import { relayUpload } from "./relay.ts";

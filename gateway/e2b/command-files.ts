@@ -4,8 +4,8 @@
  */
 import { posix } from "node:path";
 import type { SessionFile } from "#api/session-api.ts";
-import { timestamp } from "#api/time.ts";
 import { OperationFailedError } from "#sdk/sessions/errors.ts";
+import { timestamp } from "#util/time.ts";
 import type { SandboxSession } from "./connections.ts";
 import { homeDirectory } from "./sandbox.ts";
 import type { SandboxFiles } from "./sandbox-call.ts";

@@ -4,7 +4,7 @@ import { posix } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { Busboy } from "@fastify/busboy";
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { expectedError, httpError, unsupported } from "./errors.ts";
 import type { Exchange } from "./exchange.ts";
 import { sandboxFiles } from "./files.ts";

@@ -1,11 +1,11 @@
 /** The HTTP API of E2B's code interpreter, on the interpreters of a session. */
 
 import { Type } from "@sinclair/typebox";
-import { errorMessage } from "#api/error-message.ts";
 import type { SessionOperation } from "#api/session-api.ts";
 import type { CodeContext, CodeEvent, CodeLanguage } from "#api/sessions/code.ts";
 import { OperationFailedError } from "#sdk/sessions/errors.ts";
 import type { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
+import { errorMessage } from "#util/error-message.ts";
 import type { SandboxSession } from "./connections.ts";
 import { hasFailed, httpError, unsupported } from "./errors.ts";
 import { ResultBuilder } from "./results.ts";

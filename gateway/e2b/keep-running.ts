@@ -1,5 +1,5 @@
 /** Resumes sandboxes and extends their timeouts, for `connect()` and for automatic resume. */
-import { formatDuration } from "#api/duration.ts";
+
 import { runs } from "#api/resources.ts";
 import { deadlineOf, timeoutOf } from "#api/runs.ts";
 import { isConflict } from "#kube/transport.ts";
@@ -8,6 +8,7 @@ import { SessionEndedError } from "#sdk/sessions/errors.ts";
 import { getSessionRun } from "#sdk/sessions/info.ts";
 import { type NewSession, waitForSession } from "#sdk/sessions/opening.ts";
 import { resumeRun } from "#sdk/sessions/pausing.ts";
+import { formatDuration } from "#util/duration.ts";
 import { httpError } from "./errors.ts";
 import { defaultTimeoutSeconds, isRunning } from "./sandbox.ts";
 

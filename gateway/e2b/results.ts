@@ -1,7 +1,8 @@
 /** Assembles the results of the code interpreter in E2B's format. */
-import { parseJson } from "#api/json.ts";
+
 import type { CodeEvent, CodeTable } from "#api/sessions/code.ts";
 import { OperationFailedError } from "#sdk/sessions/errors.ts";
+import { parseJson } from "#util/json.ts";
 
 /** A result is one line of JSON, so the gateway holds all of its formats in memory. */
 const maxResultCharacters = 16 * 1024 * 1024;

@@ -4,14 +4,14 @@ import { Type } from "@sinclair/typebox";
 import { checkSchema } from "#api/check-schema.ts";
 import { Closed, type Infer } from "#api/contract.ts";
 import { maxE2bNamespaceLength } from "#api/e2b.ts";
-import { parseJson } from "#api/json.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { shouldPause } from "#api/pausing.ts";
 import { deadlineOf, isTerminal } from "#api/runs.ts";
 import { MapOf, patterns } from "#api/schema.ts";
-import { timestamp } from "#api/time.ts";
 import { sessionRun } from "#sdk/sessions/open.ts";
+import { parseJson } from "#util/json.ts";
+import { timestamp } from "#util/time.ts";
 import { httpError, unsupported } from "./errors.ts";
 
 /** The operator's settings. */

@@ -7,7 +7,6 @@ import { WebSocket } from "ws";
 import type { AgentLink } from "#agent-link/port.ts";
 import type { PortGrant } from "#agent-link/port-urls.ts";
 import { sessionAgent } from "#agent-link/session-agent.ts";
-import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { maxSessionMessageBytes } from "#api/session-api.ts";
@@ -18,6 +17,7 @@ import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { messageSocket } from "#kube/web-socket.ts";
 import { Memo } from "#serving/access/memo.ts";
+import { errorMessage } from "#util/error-message.ts";
 
 /** Shorter than the keep-alive timeouts of most servers, in milliseconds. An open connection keeps its session from idling. */
 const idleMs = 1500;

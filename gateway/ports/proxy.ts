@@ -2,10 +2,10 @@
 import { request as httpRequest, type IncomingMessage, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { errorMessage } from "#api/error-message.ts";
 import { joinStreams } from "#kube/port-stream.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { takeOver } from "#process/route-upgrades.ts";
+import { errorMessage } from "#util/error-message.ts";
 import type { GrantedPort, PortConnections, PortRequestOptions } from "./connections.ts";
 import { type Headers, responseHeaders } from "./headers.ts";
 

@@ -2,7 +2,6 @@ import { Readable } from "node:stream";
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { Closed, Text } from "#api/contract.ts";
-import { formatDuration, parseDuration } from "#api/duration.ts";
 import { IdempotencyHeaders, RunRequest, Task, WaitQuery } from "#api/gateway/tasks.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
@@ -19,6 +18,7 @@ import { cancelRun, hasEnded } from "#sdk/runs/runs.ts";
 import { taskOf } from "#sdk/tasks/task.ts";
 import { tokenOf } from "#serving/access/access.ts";
 import { authorizationOf } from "#serving/access/credentials.ts";
+import { formatDuration, parseDuration } from "#util/duration.ts";
 import type { Callers } from "./callers.ts";
 import { submit } from "./submit.ts";
 

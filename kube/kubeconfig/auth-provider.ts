@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import type { RequestOptions } from "node:https";
 import { dirname, resolve } from "node:path";
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import { type Entry, text } from "./merge.ts";
 
 /**

@@ -1,9 +1,9 @@
 import { spawn } from "node:child_process";
 import { statSync } from "node:fs";
-import { tryOrUndefined } from "#api/fallback.ts";
-import { isObject } from "#api/json.ts";
-import { parseTime } from "#api/time.ts";
 import type { Clock } from "#kube/ports.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
+import { isObject } from "#util/json.ts";
+import { parseTime } from "#util/time.ts";
 import { type Entry, type Fields, text } from "./merge.ts";
 import { type PluginCommand, pluginCommand } from "./plugin-command.ts";
 

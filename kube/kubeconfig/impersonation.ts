@@ -1,4 +1,4 @@
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import type { Fields } from "./merge.ts";
 
 /** The characters allowed in a header name (RFC 9110, token), except `%`, which starts an escape. */

@@ -1,4 +1,4 @@
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 

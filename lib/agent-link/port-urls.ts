@@ -13,10 +13,10 @@ import {
   portTokenParameter,
   reservedPortMessage,
 } from "#api/session-ports.ts";
-import { timestamp } from "#api/time.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { timestamp } from "#util/time.ts";
 import { sessionAgent } from "./session-agent.ts";
 
 /** Where the gateway serves ports, and the key that signs their tokens. */

@@ -1,6 +1,6 @@
 /**
  * The run-extension-api and the gateway connect to agents by mutual TLS without a CA. Each process generates its own key, and
- * publishes its certificate in an object that an admission policy protects (machines/endpoint-policies.ts). No Secret crosses a
+ * publishes its certificate in an object that an admission policy protects (machines/policies/endpoints.ts). No Secret crosses a
  * namespace, and this works regardless of where the Helm chart's other certificates come from.
  */
 import type { Duplex } from "node:stream";

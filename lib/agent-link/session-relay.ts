@@ -2,8 +2,6 @@
 
 import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import type { Duplex } from "node:stream";
-import { BoundedMap } from "#api/bounded-map.ts";
-import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { sessionProtocol } from "#api/session-api.ts";
@@ -12,6 +10,8 @@ import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import { offeredProtocols } from "#process/route-upgrades.ts";
+import { BoundedMap } from "#util/bounded-map.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { followOpening, openingWaitMs } from "./opening-session.ts";
 import type { AgentLink, AgentPod } from "./port.ts";
 import { sessionAgent } from "./session-agent.ts";

@@ -1,7 +1,7 @@
 /** Interprets a connection URI as libpq does. The parser of node-postgres ignores the options that it does not know. */
 import type { ClientConfig } from "pg";
-import { errorMessage } from "#api/error-message.ts";
-import { tryOrUndefined } from "#api/fallback.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 
 type Parameters = Readonly<Record<string, string>>;
 type TlsOptions = Extract<ClientConfig["ssl"], object>;

@@ -5,7 +5,7 @@
 import { isBatchDone } from "#api/batches.ts";
 import { withKstatus } from "#api/kstatus.ts";
 import { isTerminal } from "#api/runs.ts";
-import { timestamp } from "#api/time.ts";
+import { timestamp } from "#util/time.ts";
 import type { ArchiveRecord } from "./port.ts";
 
 export function interruptChildren(

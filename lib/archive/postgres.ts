@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { Socket } from "node:net";
 import { PostgresDialect } from "kysely";
 import pg from "pg";
-import { tryOrUndefined } from "#api/fallback.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import { parseConnectionString } from "./connection-string.ts";
 import type { Archive } from "./port.ts";
 import { sqlArchive } from "./sql-archive.ts";

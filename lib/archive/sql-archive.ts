@@ -3,9 +3,9 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import { type Dialect, Kysely, sql } from "kysely";
 import { type ArchiveIdentity, identityMismatch } from "#api/archive-identity.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
+import { jsonEqual } from "#util/json.ts";
+import { parseTime } from "#util/time.ts";
 import { listRuns, withTerm } from "./list.ts";
 import type { Archive, ArchiveRecord, DatabaseIdentity } from "./port.ts";
 import { descriptionOf, membersOf, mergeRecords, summaryOf } from "./record.ts";

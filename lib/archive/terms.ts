@@ -3,8 +3,8 @@
  * content a short key. Terms are stored, so changing how they are computed requires a migration.
  */
 import { hash } from "node:crypto";
-import { errorMessage } from "#api/error-message.ts";
 import { type LabelRequirement, parseLabelRequirements } from "#api/label-selector.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { givenInputs } from "#workflows/run-inputs.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";

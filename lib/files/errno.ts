@@ -1,5 +1,5 @@
-import { errorMessage } from "#api/error-message.ts";
 import { FilesError, type FilesErrorCode } from "#files/port.ts";
+import { errorMessage } from "#util/error-message.ts";
 
 const codes: Readonly<Record<string, FilesErrorCode>> = {
   ENOENT: "Missing",

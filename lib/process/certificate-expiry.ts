@@ -1,5 +1,5 @@
-import { timestamp } from "#api/time.ts";
 import { type Clock, type Recorder, sleep } from "#kube/ports.ts";
+import { timestamp } from "#util/time.ts";
 
 /** How long before a certificate expires the warnings begin. It allows time to plan the change. */
 export const warnBeforeMs = 30 * 24 * 3_600_000;

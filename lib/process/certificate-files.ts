@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { timestamp } from "#api/time.ts";
 import { type Clock, type Logger, sleep } from "#kube/ports.ts";
+import { timestamp } from "#util/time.ts";
 import type { KeyPair } from "./http-server.ts";
 
 /** Where a certificate and its key are mounted. */

@@ -1,5 +1,5 @@
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import type { CertificateFiles } from "./certificate-files.ts";
 
 /** A component's command line or environment is invalid. The message is for the operator, so no stack trace is needed. */

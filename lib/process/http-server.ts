@@ -3,9 +3,9 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { clip } from "#api/text.ts";
 import type { Logger } from "#kube/ports.ts";
 import { contextOf, type HttpServer, type KeyPair, serving } from "#process/server-lifecycle.ts";
+import { clip } from "#util/text.ts";
 import { type BodyShare, ByteBudget } from "./byte-budget.ts";
 import type { EarlyPort } from "./early-port.ts";
 import { evictUnprotected, keepAliveMs, serverTimeouts } from "./server-limits.ts";

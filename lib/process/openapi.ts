@@ -3,7 +3,7 @@
 import { type TObject, type TSchema, Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { Count, Model, Text } from "#api/contract.ts";
-import { isObject, jsonEqual } from "#api/json.ts";
+import { isObject, jsonEqual } from "#util/json.ts";
 import { addRoute, type Content, isBodyRequired, type Route } from "./routes.ts";
 
 /** A route, and whether the server lets anyone use it. */

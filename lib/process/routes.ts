@@ -4,8 +4,8 @@ import type { TObject, TSchema } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteShorthandOptions } from "fastify";
 import { checkSchema, type Formats } from "#api/check-schema.ts";
 import type { Infer } from "#api/contract.ts";
-import { isDeeper, jsonProblem, maxJsonDepth, parseJson } from "#api/json.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { isDeeper, jsonProblem, maxJsonDepth, parseJson } from "#util/json.ts";
 
 declare module "fastify" {
   interface FastifyContextConfig {

@@ -4,9 +4,9 @@
  * keeps files, a second artifact has the concatenated contents of the files that the segment's results list.
  */
 import { batchEntry } from "#api/batches.ts";
-import { type IndexSet, indexesOf, intersect, rangesOf, unite } from "#api/index-set.ts";
 import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
 import type { ArtifactStore, ArtifactTarget } from "#stores/port.ts";
+import { type IndexSet, indexesOf, intersect, rangesOf, unite } from "#util/index-set.ts";
 
 export interface SegmentHeader {
   /** The attempt of the Batch. A later attempt replaces the failed results. */

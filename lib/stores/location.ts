@@ -1,8 +1,8 @@
-import { sha256 } from "#api/hash.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { checkArtifactName } from "#api/paths.ts";
 import { encodeOwner } from "#stores/owner.ts";
 import { ArtifactInvalidError, type ArtifactTarget, type LogTarget, type StoreOwner } from "#stores/port.ts";
+import { sha256 } from "#util/hash.ts";
 
 /** The path of artifacts below the root (or prefix) of any store: `runs/<run-uid>/artifacts/<name>`. */
 

@@ -4,7 +4,6 @@
  * content.
  */
 import { createHash } from "node:crypto";
-import { sha256 } from "#api/hash.ts";
 import { type UploadRef, type UploadRequest, type UploadResponse, uploadPartBytes } from "#api/upload-api.ts";
 import { encodeOwner, readableMarkers } from "#stores/owner.ts";
 import {
@@ -15,6 +14,7 @@ import {
   type ArtifactTarget,
 } from "#stores/port.ts";
 import { only } from "#stores/streams.ts";
+import { sha256 } from "#util/hash.ts";
 
 const entryOf = (marker: string, kind: "upload" | "parts", key: string): string =>
   `${kind}-${sha256(marker + key).slice(0, 48)}`;

@@ -1,6 +1,6 @@
 import { generateKeyPairSync, sign, X509Certificate } from "node:crypto";
-import { tryOrUndefined } from "#api/fallback.ts";
 import type { Random } from "#kube/ports.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import { bits, boolean, context, integer, octets, oid, sequence, set, utcTime, utf8 } from "./der.ts";
 
 /** A certificate and its private key, in PEM format. */

@@ -2,7 +2,7 @@ import { customResourceDefinition } from "#api/crd/crd.ts";
 import { kinds } from "#api/crd/kinds.ts";
 import type { CelRule } from "#api/schema.ts";
 import type { CustomResourceDefinition } from "#apiserver/index.ts";
-import { statusRules } from "#machines/status-rules.ts";
+import { statusRules } from "#machines/policies/status-rules.ts";
 
 /**
  * Builds the definitions in `crds/` from the same sources, because reading the files would take five times as long. Unlike the

@@ -1,5 +1,5 @@
-import { partitionPoint } from "#api/partition-point.ts";
 import { deepFreeze } from "#kube/json.ts";
+import { partitionPoint } from "#util/partition-point.ts";
 import { SortedNames } from "./sorted-names.ts";
 import { type Change, compareNamespaces, type Storage, type StorageKey } from "./storage.ts";
 import type { Draft, StoredObject } from "./types.ts";

@@ -1,5 +1,5 @@
-import { jsonEqual } from "#api/json.ts";
 import type { OwnerReference } from "#api/meta.ts";
+import { jsonEqual } from "#util/json.ts";
 import { badRequest } from "./errors.ts";
 import { type FieldError, forbidden, invalid, required, tooLong } from "./field-errors.ts";
 import { isObject, isStringMap, type JsonObject } from "./json.ts";

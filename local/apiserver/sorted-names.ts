@@ -1,4 +1,4 @@
-import { partitionPoint } from "#api/partition-point.ts";
+import { partitionPoint } from "#util/partition-point.ts";
 
 /**
  * A sorted list of names, maintained by binary insertion. This is cheap for tens of thousands of names, and a page can start

@@ -1,7 +1,7 @@
 import { RecordLine } from "#api/record-line.ts";
-import { parseTime } from "#api/time.ts";
 import { type LogBatch, type LogLine, type Position, PositionLostError } from "#extension-api/logs/ports.ts";
 import type { Cancel } from "#kube/ports.ts";
+import { parseTime } from "#util/time.ts";
 
 /**
  * An append-only log whose oldest lines are discarded. All offsets count from the first byte ever written. The adapter is

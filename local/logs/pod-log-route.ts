@@ -1,10 +1,10 @@
 import { RecordLine } from "#api/record-line.ts";
-import { parseTime } from "#api/time.ts";
 import { badRequest } from "#apiserver/errors.ts";
 import type { PodLogRoute } from "#apiserver/http/front.ts";
 import type { StoredObject } from "#apiserver/index.ts";
 import { items, text } from "#apiserver/table/fields.ts";
 import type { FileLog } from "#local/logs/line-file.ts";
+import { parseTime } from "#util/time.ts";
 
 export interface PodLogDeps {
   /** The output of a container, which may not have printed anything yet. */

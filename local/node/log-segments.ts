@@ -1,6 +1,6 @@
 import { readdirSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
-import { unlessErrno } from "#api/fallback.ts";
+import { unlessErrno } from "#util/fallback.ts";
 
 /** How much of a container's output is retained. The defaults match the kubelet. */
 export interface LogLimits {

@@ -1,8 +1,8 @@
-import { exponentialDelay } from "#api/backoff.ts";
-import { timestamp } from "#api/time.ts";
 import type { ContainerStatus } from "#kube/builtin.ts";
 import { asError } from "#kube/outcome.ts";
 import type { Cancel, Clock, Logger } from "#kube/ports.ts";
+import { exponentialDelay } from "#util/backoff.ts";
+import { timestamp } from "#util/time.ts";
 import type { ContainerPlan } from "./pod-plan.ts";
 import type { Process, Processes, StartRequest } from "./processes.ts";
 

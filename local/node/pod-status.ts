@@ -1,5 +1,5 @@
-import { timestamp } from "#api/time.ts";
 import type { Pod, PodCondition, PodStatus } from "#kube/builtin.ts";
+import { timestamp } from "#util/time.ts";
 import type { PlanFailure } from "./pod-plan.ts";
 
 /** The parts of a runner that appear in its Pod's status. */

@@ -1,8 +1,8 @@
 /** Adapter: gives a state directory a path that is short enough for the Unix sockets inside it. */
 import { createHash } from "node:crypto";
 import { lstatSync, lutimesSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
-import { tryOrUndefined, unlessErrno } from "#api/fallback.ts";
 import type { Clock } from "#kube/ports.ts";
+import { tryOrUndefined, unlessErrno } from "#util/fallback.ts";
 import { maxSocketRoot } from "./layout.ts";
 
 /** systemd-tmpfiles deletes entries of /tmp that have not changed for days. */

@@ -1,5 +1,3 @@
-import { errorMessage } from "#api/error-message.ts";
-import { jsonEqual } from "#api/json.ts";
 import { keyOf } from "#api/meta.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
@@ -9,6 +7,8 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { jsonEqual } from "#util/json.ts";
 import { type Claim, claim, controllerUid, couldAdopt } from "./claim.ts";
 import { type Plan, plan, podOf, withFailure } from "./plan.ts";
 

@@ -1,5 +1,5 @@
-import { isObject } from "#api/json.ts";
 import { stateHolder } from "#apiserver/sqlite/lock.ts";
+import { isObject } from "#util/json.ts";
 import { isThere, readText, writePrivate } from "./files.ts";
 import { stateLayout } from "./layout.ts";
 

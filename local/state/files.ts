@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { unlessErrno } from "#api/fallback.ts";
+import { unlessErrno } from "#util/fallback.ts";
 
 /** Small files of a state directory; readable by their owner only. */
 

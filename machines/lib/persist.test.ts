@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { restoreRun } from "../run.ts";
-import { restoreStep } from "../step.ts";
+import { restoreRun } from "../run/machine.ts";
+import { restoreStep } from "../step/machine.ts";
 import { clip } from "./text.ts";
 
 const refused: Record<string, { status: unknown; error: string; want: string }> = {

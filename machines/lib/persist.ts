@@ -1,6 +1,6 @@
 import type { AnyStateMachine, SnapshotFrom } from "xstate";
-import { isObject } from "#api/json.ts";
 import type { Static, TSchema } from "#api/schema.ts";
+import { isObject } from "#util/json.ts";
 
 /**
  * A status has a phase that the statechart does not know. Either a newer version wrote it, or it belongs to a mode that is not

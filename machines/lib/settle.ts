@@ -1,5 +1,5 @@
 import type { AnyStateMachine, EmittedFrom, EventFromLogic, SnapshotFrom } from "xstate";
-import { finish, type Work } from "#api/work.ts";
+import { finish, type Work } from "#util/work.ts";
 import type { TransitionMeta, Writer } from "./meta.ts";
 import { scopeOf } from "./scope.ts";
 

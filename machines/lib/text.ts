@@ -1,6 +1,6 @@
 import { stepMessage } from "#api/workflow-summary.ts";
 
-export { clip } from "#api/text.ts";
+export { clip } from "#util/text.ts";
 
 /** Returns the first line, with an ellipsis if more follows, for quoting one message in another. */
 export function firstLine(text: string): string {

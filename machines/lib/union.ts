@@ -1,4 +1,4 @@
-import type { WriterTable, WriterTables } from "./move-policy.ts";
+import type { WriterTable, WriterTables } from "../policies/transition-policy.ts";
 import type { TransitionTable } from "./transition-table.ts";
 
 /** The transitions that a release allowed in one statechart. */

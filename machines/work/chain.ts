@@ -3,11 +3,11 @@
  * phases.
  */
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { hasStepToStart, isActive, sumOfSteps } from "../derive.ts";
-import { causeOf, type OutputsFailedReason, type RetryFacts, skipWaiting } from "../job-status.ts";
+import { causeOf, type OutputsFailedReason, type RetryFacts, skipWaiting } from "../job/status.ts";
 import { write } from "../lib/write.ts";
-import { cannotStartReasons } from "../step-status.ts";
-import { facts, type Move, type Why } from "./turn.ts";
+import { cannotStartReasons } from "../step/status.ts";
+import { hasStepToStart, isActive, sumOfSteps } from "./derive.ts";
+import { facts, type Move, type Why } from "./start.ts";
 
 /**
  * `outputs` contains the sequence's outputs that have a value. `continued` is true if `continue-on-error` tolerates a failure.

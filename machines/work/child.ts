@@ -4,8 +4,8 @@
  */
 import type { Reason } from "#api/reasons.ts";
 import { write } from "../lib/write.ts";
-import { hasNamesLeft } from "../step-status.ts";
-import type { Move, Why } from "./turn.ts";
+import { hasNamesLeft } from "../step/status.ts";
+import type { Move, Why } from "./start.ts";
 
 /** Events that explain why the child does not exist. `Name` holds the next name to try. */
 export type AbsenceEvent<Name> =

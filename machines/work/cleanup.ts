@@ -1,9 +1,9 @@
 /** The time that a job, or a step that uses an Action, has for its cleanup steps. */
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { parseTime, timestamp } from "#api/time.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { write } from "../lib/write.ts";
-import type { Course } from "./step-turn.ts";
-import { facts } from "./turn.ts";
+import type { Course } from "../step/start.ts";
+import { facts } from "./start.ts";
 
 /** How long cleanup may take, in milliseconds. GitHub allows the same time. */
 export const cleanupMs = 300_000;

@@ -1,4 +1,3 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
@@ -7,10 +6,11 @@ import { createController } from "#kube/controller.ts";
 import { createInformer } from "#kube/informer.ts";
 import { done } from "#kube/outcome.ts";
 import { sleep } from "#kube/ports.ts";
-import { resumption } from "#machines/attempt.ts";
+import { resumption } from "#machines/attempt/machine.ts";
 import { createBackgroundEnder, isOver } from "#runtime/agent/sharing/background.ts";
 import { type ExecutionId, type ExecutionSummary, executionKey } from "#runtime/executor-client.ts";
 import type { ArtifactStore } from "#stores/port.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { AttemptRunner, type RunnerContext } from "./attempts/attempt-runner.ts";
 import { fits } from "./attempts/capacity.ts";
 import { killAttempt } from "./attempts/execute.ts";

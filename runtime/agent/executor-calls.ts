@@ -1,4 +1,3 @@
-import { exponentialDelay } from "#api/backoff.ts";
 import { type Clock, sleep } from "#kube/ports.ts";
 import {
   type ExecuteRequest,
@@ -7,6 +6,7 @@ import {
   type ExecutorClient,
   ExecutorUnavailableError,
 } from "#runtime/executor-client.ts";
+import { exponentialDelay } from "#util/backoff.ts";
 
 export interface CallOptions {
   /** How long the executor may be unavailable. By default, there is no limit. */

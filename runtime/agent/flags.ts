@@ -1,13 +1,13 @@
 import { installationFlag } from "#agent-link/flags.ts";
 import type { Installation } from "#agent-link/port.ts";
-import { parseDuration } from "#api/duration.ts";
-import { isObject } from "#api/json.ts";
 import { type Amounts, wholeNumbers } from "#api/quantity.ts";
 import { defaultDrainMs } from "#api/runtimes.ts";
 import { choiceFlag, parseStrings, portFlag, UsageError } from "#process/flags.ts";
 import { type StoreFlags, storeFlagNames } from "#stores/drivers.ts";
 import type { PreviousCluster } from "#stores/port.ts";
 import { previousClustersFlag } from "#stores/previous-clusters.ts";
+import { parseDuration } from "#util/duration.ts";
+import { isObject } from "#util/json.ts";
 import type { AgentIdentity } from "./deps.ts";
 import { type AgentAddress, agentAddress } from "./services/agent-address.ts";
 

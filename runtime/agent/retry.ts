@@ -1,5 +1,5 @@
-import { exponentialDelay } from "#api/backoff.ts";
 import { type Clock, type Random, sleep } from "#kube/ports.ts";
+import { exponentialDelay } from "#util/backoff.ts";
 
 export interface RetryDeps {
   readonly clock: Clock;

@@ -1,6 +1,5 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { checkArtifactName } from "#api/paths.ts";
-import { timestamp } from "#api/time.ts";
 import { type Entry, type Files, isFilesError } from "#files/port.ts";
 import { contentTypeOf } from "#runtime/artifacts/content-type.ts";
 import { type ArtifactLimits, showBytes } from "#runtime/artifacts/limits.ts";
@@ -8,6 +7,7 @@ import { packDirectory } from "#runtime/artifacts/pack.ts";
 import { EntryBudget, plainKind, walkTree } from "#runtime/artifacts/walk.ts";
 import { blameArtifact } from "#stores/errors.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
+import { timestamp } from "#util/time.ts";
 
 export interface CollectRequest {
   /** The directory in KRUNTIME_ARTIFACTS_DIR. */

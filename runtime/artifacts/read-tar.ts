@@ -1,9 +1,9 @@
 import { createGunzip } from "node:zlib";
 import { Header, Pax } from "tar";
-import { errorMessage } from "#api/error-message.ts";
 import { BlockReader } from "#runtime/artifacts/block-reader.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
+import { errorMessage } from "#util/error-message.ts";
 
 export interface TarEntry {
   /** The path in the archive, without a directory's trailing slash. The unpacker validates it. */

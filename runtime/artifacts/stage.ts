@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
-import { parseTime } from "#api/time.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { type FileInfo, type Files, FilesError } from "#files/port.ts";
 import type { TreeLimits } from "#runtime/artifacts/limits.ts";
@@ -16,6 +15,7 @@ import {
   StoreUnavailableError,
 } from "#stores/port.ts";
 import { abortable } from "#stores/streams.ts";
+import { parseTime } from "#util/time.ts";
 
 export interface ArtifactInput {
   readonly ref: ArtifactRef;

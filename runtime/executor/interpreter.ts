@@ -1,8 +1,8 @@
 /** Adapter that determines which program runs a script, and whether it can be started. It only reads the file system. */
 import { accessSync, closeSync, constants, openSync, readSync, type Stats, statSync } from "node:fs";
-import { errorMessage } from "#api/error-message.ts";
-import { tryOrUndefined } from "#api/fallback.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 
 export type InterpreterName = "bash" | "python" | "node";
 

@@ -5,9 +5,9 @@
  */
 import { constants } from "node:fs";
 import { isMainThread } from "node:worker_threads";
-import { tryOrUndefined } from "#api/fallback.ts";
 import type { Pipe } from "#runtime/executor/pipes.ts";
 import type { WithTag } from "#runtime/executor/tags.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 
 /** A program and the initial state of its process. No string may contain a zero byte. */
 export interface Launch {

@@ -4,7 +4,6 @@ import { randomUUID } from "node:crypto";
 import { readlinkSync, statSync, symlinkSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname, resolve } from "node:path";
-import { errorMessage } from "#api/error-message.ts";
 import type { LimitAmounts, StorageBudget } from "#api/limits.ts";
 import { podPaths } from "#api/pod-layout.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
@@ -29,6 +28,7 @@ import { ProcessSampler } from "#runtime/executor/usage/sampler.ts";
 import { defaultWatchdogMs, startWatchdog } from "#runtime/executor/watchdog.ts";
 import type { ExecutorHealth } from "#runtime/executor-client.ts";
 import { retainedBytes } from "#runtime/proto/limits.ts";
+import { errorMessage } from "#util/error-message.ts";
 
 export type ExecutorOptions = {
   /** The socket path, at most 107 bytes. Its directory must exist, and is also used for pipes. */

@@ -1,6 +1,7 @@
 /** Remembers which attempts must not start (again). Pure; used by the executor and its simulated double. */
-import { BoundedMap } from "#api/bounded-map.ts";
+
 import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
+import { BoundedMap } from "#util/bounded-map.ts";
 
 /**
  * Remembers which attempts have ended. A Run's attempt numbers only increase, so one number per Run is enough. This covers the

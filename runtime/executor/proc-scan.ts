@@ -1,8 +1,8 @@
 /** Adapter that lists and signals the processes in `/proc`. In a Pod, these are the container's processes. */
 import { closeSync, openSync, readdirSync, readSync } from "node:fs";
 import { constants } from "node:os";
-import { tryOrUndefined } from "#api/fallback.ts";
 import { type Marks, marksIn } from "#runtime/executor/environment.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 
 export interface ProcessEntry {
   readonly pid: number;

@@ -2,8 +2,8 @@
 import { writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { errorMessage } from "#api/error-message.ts";
 import { choiceFlag, neededFlag, parseStrings } from "#process/flags.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { component, copyLauncher, copyRest } from "./copy.ts";
 
 /** The image directory to copy. The bundled program is in its `app/` subdirectory. */

@@ -1,8 +1,8 @@
 /** A socket that carries frames. */
 import type { Duplex } from "node:stream";
-import { collectAfter } from "#process/garbage-collection.ts";
 import { encodeFrame, type Frame, FrameReader, frameBefore } from "#runtime/link/frames.ts";
 import { messageBytes } from "#runtime/proto/limits.ts";
+import { collectAfter } from "#util/garbage-collection.ts";
 
 /** A larger body is not worth copying into the same buffer as its head. */
 const copiedBytes = 4096;

@@ -1,4 +1,4 @@
-import { isObject, jsonProblem, parseJson } from "#api/json.ts";
+import { isObject, jsonProblem, parseJson } from "#util/json.ts";
 /**
  * The message format between the agent and the executor or a function's workers. A frame has two 4-byte big-endian lengths, a
  * JSON head, and the raw body.

@@ -1,7 +1,6 @@
 /** The executor client that uses a channel to its server. */
 
 import { status } from "@grpc/grpc-js";
-import { errorMessage } from "#api/error-message.ts";
 import type { RunUsage } from "#api/kinds/limits.ts";
 import {
   type AccountRequest,
@@ -36,6 +35,7 @@ import { services } from "#runtime/proto/gen/schema.gen.ts";
 import { KeptEvents } from "#runtime/proto/kept-events.ts";
 import { acknowledgeEveryBytes } from "#runtime/proto/limits.ts";
 import { fromMicros } from "#runtime/proto/time.ts";
+import { errorMessage } from "#util/error-message.ts";
 
 const { Execute, Watch, Acknowledge, List, Cancel, Forget, Input, Signal, Health, Account } = services.Runtime;
 

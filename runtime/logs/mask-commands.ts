@@ -1,4 +1,4 @@
-import { bufferOf } from "#api/json-bytes.ts";
+import { bufferOf } from "#util/json-bytes.ts";
 
 const command = Buffer.from("::add-mask::");
 const newline = 10;

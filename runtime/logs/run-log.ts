@@ -1,6 +1,5 @@
 import type { Printable } from "#api/log-lines.ts";
 import { encodeMessage, type LogRecord, type LogStream } from "#api/log-record.ts";
-import { timestamp } from "#api/time.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { LogLimiter, type LogLimits } from "#runtime/logs/limits.ts";
 import { MaskCommands } from "#runtime/logs/mask-commands.ts";
@@ -9,6 +8,7 @@ import { Positions } from "#runtime/logs/positions.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
 import { apart, LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
 import { Tail } from "#runtime/logs/tail.ts";
+import { timestamp } from "#util/time.ts";
 
 export interface RunLogOptions {
   readonly runUid: string;

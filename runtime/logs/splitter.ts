@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import { bufferOf, dataViewOf, jsonBytes, jsonCost } from "#api/json-bytes.ts";
 import { maxMessageBytes } from "#api/log-record.ts";
+import { bufferOf, dataViewOf, jsonBytes, jsonCost } from "#util/json-bytes.ts";
 
 /** The contents of one record, or of one record for each of its `lines`. */
 export interface Piece {

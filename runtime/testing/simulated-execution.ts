@@ -1,6 +1,5 @@
 /** Runs one simulated program on a Clock, with the output retention and back-pressure of a real execution. */
 
-import { errorMessage } from "#api/error-message.ts";
 import { type Cancel, type Clock, sleep } from "#kube/ports.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import {
@@ -15,6 +14,7 @@ import {
 } from "#runtime/executor-client.ts";
 import { outputChunkBytes } from "#runtime/proto/limits.ts";
 import { type SimulatedProgram, type SimulatedStep, stepsOf } from "#runtime/testing/simulated-program.ts";
+import { errorMessage } from "#util/error-message.ts";
 
 export interface SimulatedWorld {
   readonly clock: Clock;

@@ -5,10 +5,10 @@
 
 import { setImmediate } from "node:timers/promises";
 import { validateCreate } from "#api/validation/index.ts";
-import type { Work } from "#api/work.ts";
-import { advancing } from "#controllers/workflow-run/advance.ts";
+import { advancing } from "#controllers/workflow-run/run/advance.ts";
 import { passTime } from "#kube/pass-time.ts";
 import { largeWorkflows, seenOf } from "#test/support/large-workflows.ts";
+import type { Work } from "#util/work.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
 import type { Table } from "./table.ts";
 import { timedSync } from "./timing.ts";

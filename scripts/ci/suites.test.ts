@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { affectedSuites } from "./suites.ts";
 
 test.each([
-  ["machines/run.ts", ["model", "mutation", "upgrade"]],
+  ["machines/run/machine.ts", ["model", "mutation", "upgrade"]],
   ["sdk/python/src/kruntimes/aio.py", ["local", "clients"]],
   ["test/cluster/long/release-image.sh", ["upgrade"]],
   ["LICENSE", []],

@@ -8,12 +8,16 @@ const long = (name: string): string[] => [...cluster, `test/cluster/long/{${name
 /** The files whose change calls for each suite. */
 const suites: Readonly<Record<string, readonly string[]>> = {
   slow: ["{controllers,local,runtime,workflows}/**", "scripts/generate*", "test/integration/**"],
-  fuzz: ["{api,extension-api,gateway,kube,lib,local,runtime,webhook,workflows}/**", "cli/manifests/**", "test/fuzz/**"],
+  fuzz: [
+    "{api,extension-api,gateway,kube,lib,local,runtime,util,webhook,workflows}/**",
+    "cli/manifests/**",
+    "test/fuzz/**",
+  ],
   model: ["{machines,controllers,runtime/agent,test/model}/**"],
   mutation: ["{machines,test/model}/**", "scripts/{mutation,statecharts-diff}{.ts,/**}"],
   installations: ["bin/**", "scripts/{build.ts,build/**,ci/installations.sh}"],
   local: [
-    "{api,cli,controllers,docs,examples,gateway,kube,lib,local,runtime,sdk,workflows}/**",
+    "{api,cli,controllers,docs,examples,gateway,kube,lib,local,runtime,sdk,util,workflows}/**",
     "test/{local,clients}/**",
     "README.md",
   ],

@@ -5,7 +5,7 @@ import { adapters, check, touchesWorld } from "./architecture.ts";
 
 const cases: Record<string, { file: string; text: string; want: string[] }> = {
   "an import against the layer order is rejected": {
-    file: "machines/run.ts",
+    file: "machines/run/machine.ts",
     text: 'import { x } from "#kube/drive.ts";',
     want: ["machines must not import kube (#kube/drive.ts)"],
   },
@@ -30,7 +30,7 @@ const cases: Record<string, { file: string; text: string; want: string[] }> = {
     want: ["api must not import kube (../../kube/x.ts)"],
   },
   "a pure layer takes no package": {
-    file: "machines/run.ts",
+    file: "machines/run/machine.ts",
     text: 'import x from "yaml";',
     want: ["machines must not import the package yaml"],
   },

@@ -8,8 +8,9 @@ import manifest from "../../package.json" with { type: "json" };
 /** The layers that the cluster's components and the SDK build on. */
 const libraries = ["api", "machines", "kube", "process", "tls", "files", "stores", "workflows"];
 
-/** What each layer may import from, besides itself. A layer is a folder that has an alias in package.json. */
+/** What each layer may import from, besides itself and `util`. A layer is a folder that has an alias in package.json. */
 export const layers: Readonly<Record<string, readonly string[]>> = {
+  util: [],
   api: [],
   machines: ["api"],
   kube: ["api", "machines"],
@@ -66,6 +67,7 @@ const watching = {
 
 /** Packages that a pure layer may use; other layers may use any dependency. */
 const packages: Readonly<Record<string, readonly string[]>> = {
+  util: ["node:crypto"],
   api: ["@sinclair/typebox", "node:crypto", "node:zlib"],
   machines: ["xstate"],
 };
@@ -280,7 +282,11 @@ export function check(file: string, text: string): Finding[] {
   const layer = layerOf(file);
   const below = layers[layer];
   if (below === undefined || file.endsWith(".test.ts")) return [];
-  const allowed = [...below, ...Object.entries(hosts).flatMap(([place, more]) => (isIn(file, place) ? more : []))];
+  const allowed = [
+    "util",
+    ...below,
+    ...Object.entries(hosts).flatMap(([place, more]) => (isIn(file, place) ? more : [])),
+  ];
   const source = withoutComments(text);
   const findings: Finding[] = [];
   const find = (line: number, message: string) => findings.push({ file, line, message });

@@ -72,7 +72,7 @@ export const equivalents: readonly Equivalent[] = [
     why: forTypes,
   },
   {
-    file: "controllers/workflow-run/job-call.ts",
+    file: "controllers/workflow-run/job/call.ts",
     line: "for (const [name, template] of callOf(context.job)?.with ?? []) {",
     replacements: ['["Stryker was here"]'],
     why: forTypes,

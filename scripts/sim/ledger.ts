@@ -1,5 +1,5 @@
 import { appendFileSync, readFileSync } from "node:fs";
-import { unlessErrno } from "#api/fallback.ts";
+import { unlessErrno } from "#util/fallback.ts";
 
 /**
  * Records the seeds that passed, one per line, so that a run can be resumed. Failed seeds are not recorded, so they run again.

@@ -1,4 +1,4 @@
-import { formatDuration } from "#api/duration.ts";
+import { formatDuration } from "#util/duration.ts";
 
 export interface Progress {
   /** The number of finished worlds and the total, excluding worlds from an earlier run. */

@@ -88,7 +88,7 @@ export function eventSources(
   const neighbors = [...tree.files.keys()].filter((file) => components.some((folder) => file.startsWith(folder)));
   const imported = [...tree.withImports(drivers)];
   const candidates = [
-    drivers.filter((file) => file !== `machines/${chart}.ts`),
+    drivers.filter((file) => file !== `machines/${chart}/machine.ts`),
     imported.filter((file) => neighbors.includes(file)),
     neighbors,
     imported,

@@ -42,7 +42,7 @@ export class RevisionError extends Error {
 const samplesFolder = "test/model/samples";
 
 /** The statecharts and their samples import nothing else from the repository. */
-const requiredPaths = ["machines", "api", samplesFolder, "package.json"];
+const requiredPaths = ["machines", "api", "util", samplesFolder, "package.json"];
 
 /** Unlike `import`, this always uses the loader of Node.js, even under Vitest, which would rewrite the functions. */
 const require = createRequire(import.meta.url);

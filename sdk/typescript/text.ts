@@ -62,4 +62,4 @@ export function cut(text: string, width: number): string {
   return width < 1 ? "" : `${characters.slice(0, width - 1).join("")}…`;
 }
 
-export { size } from "#api/text.ts";
+export { size } from "#util/text.ts";

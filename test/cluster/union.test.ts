@@ -6,11 +6,11 @@ import { randomBytes } from "node:crypto";
 import { beforeAll, expect, test } from "vitest";
 import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
-import { moveCheck, writerTables } from "#machines/lib/move-policy.ts";
 import { transitionRule } from "#machines/lib/transition-rules.ts";
 import { uniteWriters } from "#machines/lib/union.ts";
-import { policyObjects } from "#machines/policies.ts";
-import { statusRules } from "#machines/status-rules.ts";
+import { policyObjects } from "#machines/policies/index.ts";
+import { statusRules } from "#machines/policies/status-rules.ts";
+import { moveCheck, writerTables } from "#machines/policies/transition-policy.ts";
 import { installPlatform, platformNamespace, release, usernameOf } from "./platform.ts";
 import { apply, attempt, kubectl, testNamespace } from "./support.ts";
 

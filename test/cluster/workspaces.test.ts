@@ -1,12 +1,12 @@
 /** Tests a workspace's lifecycle on a real cluster: binding, deletion, and the loss of its Pod. */
 
 import { beforeAll, expect, test } from "vitest";
-import { fnv1a32 } from "#api/hash.ts";
 import type { PersistentWorkspace, PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
-import { parseTime } from "#api/time.ts";
 import { conditionOf, type Pod, pods } from "#kube/builtin.ts";
+import { fnv1a32 } from "#util/hash.ts";
+import { parseTime } from "#util/time.ts";
 import { crash, crashWhileRemoving, held, inPod, letGo, signalAgent } from "./inside.ts";
 import { bashRun, bashRuntime, finished, installPlatform, readyPods, readyRuntime } from "./platform.ts";
 import { adminClient, apply, attempt, image, kubectl, testNamespace, until, untilGone } from "./support.ts";

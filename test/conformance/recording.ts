@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isObject } from "#api/json.ts";
 import type { Exchange } from "#apiserver/http/recorder.ts";
+import { isObject } from "#util/json.ts";
 import { Symbols } from "./symbols.ts";
 
 /** Requests of one scenario in the order in which they were answered. */

@@ -1,4 +1,4 @@
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 
 /**
  * Recordings contain no values that vary between servers or days. UIDs, versions, generated names and tokens become symbols

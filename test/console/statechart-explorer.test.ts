@@ -23,21 +23,21 @@ function edit(file: string, change: (text: string) => string): void {
 }
 
 beforeAll(async () => {
-  for (const path of ["machines", "api", "controllers", "test/model", "package.json"]) {
+  for (const path of ["machines", "api", "util", "controllers", "test/model", "package.json"]) {
     cpSync(join(import.meta.dirname, "../..", path), join(root, path), { recursive: true });
   }
   const git = (...args: string[]) => execFileSync("git", ["-C", root, ...args], { stdio: "ignore" });
   git("init");
   git("add", ".");
   git("-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "--message", "Before");
-  edit("machines/step-gate.ts", (text) =>
+  edit("machines/step-gate/machine.ts", (text) =>
     text
       .replace('target: "Succeeded"', 'target: "Approved"')
       .replace("Succeeded: {", 'Approved: { description: "Text such as </script><!-- stays text." },\nSucceeded: {'),
   );
-  edit("machines/run.ts", (text) => text.replace("assignmentEpoch ?? 0) > 0", "assignmentEpoch ?? 0) > 1"));
+  edit("machines/run/machine.ts", (text) => text.replace("assignmentEpoch ?? 0) > 0", "assignmentEpoch ?? 0) > 1"));
   // A reworded description is not marked as a change.
-  edit("machines/session.ts", (text) => text.replace('description: "', 'description: "Reworded. '));
+  edit("machines/session/machine.ts", (text) => text.replace('description: "', 'description: "Reworded. '));
   url = pathToFileURL(await writeExplorer(root, join(root, "out"), "HEAD")).href;
   browser = await startChromium();
   page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
@@ -137,7 +137,7 @@ test("a transition leads to its source line and to its tests", async () => {
   await button(/^machines\/run\.ts:\d+$/).click();
   await textsOf("dialog mark").toEqual([expect.stringContaining("TAKE_BACK: {")]);
   await button("Close").click();
-  await button("machines/run.test.ts").click();
+  await button("machines/run/machine.test.ts").click();
   await textsOf("dialog mark").toEqual([expect.stringContaining('"TAKE_BACK"')]);
   await page.keyboard.press("Escape");
 });

@@ -1,12 +1,10 @@
 /** A deliberately buggy implementation for each target. A target that misses this bug would not find real bugs either. */
 
-import { parseDuration } from "#api/duration.ts";
 import { parseFieldSelector } from "#api/field-selector.ts";
 import { parseLabelSelector } from "#api/label-selector.ts";
 import { recordsIn } from "#api/log-lines.ts";
 import { wholeNumber } from "#api/quantity.ts";
 import { RecordLine } from "#api/record-line.ts";
-import { parseTime } from "#api/time.ts";
 import { readBody } from "#apiserver/http/body.ts";
 import { parseManifests } from "#cli/manifests/parse.ts";
 import { compileSelector } from "#controllers/scheduler/label-selector.ts";
@@ -22,6 +20,8 @@ import { createCodec } from "#runtime/proto/codec.ts";
 import { schema } from "#runtime/proto/gen/schema.gen.ts";
 import { unpackSnapshot } from "#runtime/snapshots/unpack.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import { parseDuration } from "#util/duration.ts";
+import { parseTime } from "#util/time.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { compileCondition, compileTemplate } from "#workflows/expressions/compile.ts";
 import { evaluateCondition, evaluateTemplate } from "#workflows/expressions/evaluate.ts";

@@ -1,13 +1,13 @@
 import { afterEach, expect, test } from "vitest";
 import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { listRuns } from "#files/runs.ts";
 import { sleep } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import type { HttpRequest } from "#process/http-server.ts";
 import { agentRoutes } from "#runtime/agent/probes.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
+import { timestamp } from "#util/time.ts";
 import { AgentWorld, pod } from "./support/agent-world.ts";
 
 let world: AgentWorld;

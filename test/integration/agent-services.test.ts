@@ -1,11 +1,11 @@
 /** Sessions and functions end correctly, even under an agent that did not start them. */
 
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { parseDuration } from "#api/duration.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { sleep } from "#kube/ports.ts";
+import { parseDuration } from "#util/duration.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
 let world: AgentWorld;

@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from "vitest";
-import { parseDuration } from "#api/duration.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { sleep } from "#kube/ports.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
+import { parseDuration } from "#util/duration.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
 let world: AgentWorld;

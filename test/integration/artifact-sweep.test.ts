@@ -2,7 +2,6 @@ import { afterEach, expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { leases } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
@@ -11,6 +10,7 @@ import type { ApiRequest } from "#kube/transport.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { sweepLease } from "#runtime/agent/storage/sweeper.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
+import { timestamp } from "#util/time.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
 const hour = 3_600_000;

@@ -7,8 +7,8 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
-import { parseTime } from "#api/time.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { parseTime } from "#util/time.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 
 const runtimeText = `

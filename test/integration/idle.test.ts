@@ -1,7 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { createPersistentWorkspace } from "#controllers/persistent-workspace/index.ts";
 import { createRunRecovery } from "#controllers/run-recovery/index.ts";
 import { createRuntimePool } from "#controllers/runtime-pool/index.ts";
@@ -13,6 +12,7 @@ import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts"
 import { controllerReference, pods, replicaSets } from "#kube/builtin.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { timestamp } from "#util/time.ts";
 import { ControlPlane } from "./support/control-plane.ts";
 
 const namespace = "default";

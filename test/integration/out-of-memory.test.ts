@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { timestamp } from "#api/time.ts";
 import { pods } from "#kube/builtin.ts";
+import { timestamp } from "#util/time.ts";
 import { AgentWorld, pod } from "./support/agent-world.ts";
 
 async function started(): Promise<AgentWorld> {

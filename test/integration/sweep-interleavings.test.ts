@@ -9,7 +9,6 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
-import { timestamp } from "#api/time.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { controllerReference } from "#kube/builtin.ts";
@@ -27,6 +26,7 @@ import { runUidOf } from "#stores/location.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { memoryVolume } from "#stores/testing/memory-store.ts";
 import { Interleaving, Killed } from "#test/support/interleaving.ts";
+import { timestamp } from "#util/time.ts";
 
 const namespace = "default";
 const owner = { clusterUid: "cluster", namespace };

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { parseTime } from "#api/time.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { parseTime } from "#util/time.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 
 const count = 60;

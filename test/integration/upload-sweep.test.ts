@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { sha256 } from "#api/hash.ts";
 import { batches, functions, runs } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { uploadPartBytes } from "#api/upload-api.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { putSegment } from "#stores/batch-results.ts";
 import { receiveUpload, uploadTarget } from "#stores/uploads.ts";
+import { sha256 } from "#util/hash.ts";
+import { timestamp } from "#util/time.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
 const hour = 3_600_000;

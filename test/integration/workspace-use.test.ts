@@ -1,7 +1,7 @@
 /** Tests how a newly started agent recognizes a used workspace, whose files it must not mistake for leftovers. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { persistentWorkspaces } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
+import { timestamp } from "#util/time.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
 const namespace = "default";

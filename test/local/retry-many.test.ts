@@ -5,8 +5,8 @@ import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
-import { timestamp } from "#api/time.ts";
-import { executingAfterMs } from "#controllers/workflow-run/backlog.ts";
+import { executingAfterMs } from "#controllers/workflow-run/job/backlog.ts";
+import { timestamp } from "#util/time.ts";
 import { ControlPlane } from "../integration/support/control-plane.ts";
 import { Life } from "../integration/support/life.ts";
 

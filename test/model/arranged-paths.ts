@@ -1,7 +1,7 @@
 import type { AnyMachineSnapshot } from "xstate";
-import { stableJson } from "#api/json.ts";
 import type { TransitionModel } from "#machines/lib/describe.ts";
 import { step } from "#machines/lib/settle.ts";
+import { stableJson } from "#util/json.ts";
 import type { AnyArrangements, Event, Scene } from "./arrangements/arranged.ts";
 import type { modelled } from "./models.ts";
 import { drawnTransition } from "./replay.ts";

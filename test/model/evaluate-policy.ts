@@ -2,7 +2,7 @@
 import { compileCel } from "#apiserver/cel/compile.ts";
 import { CelError } from "#apiserver/cel/errors.ts";
 import { dyn } from "#apiserver/cel/types.ts";
-import { admissionPolicies } from "#machines/policies.ts";
+import { admissionPolicies } from "#machines/policies/index.ts";
 
 const controller = "system:serviceaccount:kruntimes:controller";
 const policies = admissionPolicies({

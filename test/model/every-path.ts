@@ -1,7 +1,7 @@
 import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
 import { getAdjacencyMap } from "xstate/graph";
-import { stableJson } from "#api/json.ts";
 import type { TransitionModel } from "#machines/lib/describe.ts";
+import { stableJson } from "#util/json.ts";
 import { drawnTransition, type Replay } from "./replay.ts";
 import type { Walk } from "./samples/samples.ts";
 

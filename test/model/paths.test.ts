@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, test } from "vitest";
-import { stableJson } from "#api/json.ts";
+import { stableJson } from "#util/json.ts";
 import { coverageOf, coverageTable } from "./coverage.ts";
 import { everyPath, sampleInputs, walkRoutes } from "./every-path.ts";
 import { modelled } from "./models.ts";

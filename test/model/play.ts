@@ -1,4 +1,4 @@
-import { stableJson } from "#api/json.ts";
+import { stableJson } from "#util/json.ts";
 import type { ArrangedPath, ArrangedStep } from "./arranged-paths.ts";
 import type { AnyArrangements, Stage } from "./arrangements/arranged.ts";
 import { type Recorded, Recorder } from "./arrangements/recorder.ts";

@@ -10,7 +10,7 @@ import { dyn } from "#apiserver/cel/types.ts";
 import { lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { movesByWriter } from "#machines/lib/writers.ts";
-import { admissionPolicies } from "#machines/policies.ts";
+import { admissionPolicies } from "#machines/policies/index.ts";
 
 const users = {
   scheduler: "system:serviceaccount:kruntimes:scheduler",

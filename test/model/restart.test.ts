@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import type { RunStatus } from "#api/kinds/run.ts";
 import type { Retry } from "#api/runs.ts";
-import { timestamp } from "#api/time.ts";
 import {
   type AttemptEffect,
   type AttemptEvent,
@@ -9,10 +8,11 @@ import {
   attemptMachine,
   newAttempt,
   resumption,
-} from "#machines/attempt.ts";
-import { outcomeEvent } from "#machines/attempt-outcome.ts";
+} from "#machines/attempt/machine.ts";
+import { outcomeEvent } from "#machines/attempt/outcome.ts";
 import { step } from "#machines/lib/settle.ts";
-import { restoreRun, runMachine, runStatus } from "#machines/run.ts";
+import { restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
+import { timestamp } from "#util/time.ts";
 import { at } from "./samples/samples.ts";
 
 /** What happens to the attempt apart from crashes. */

@@ -14,7 +14,7 @@ import { type ChartModel, describe } from "#machines/lib/describe.ts";
 import { step } from "#machines/lib/settle.ts";
 import { transitionRule } from "#machines/lib/transition-rules.ts";
 import { movesByWriter } from "#machines/lib/writers.ts";
-import { statusRules } from "#machines/status-rules.ts";
+import { statusRules } from "#machines/policies/status-rules.ts";
 import { modelled } from "./models.ts";
 import { drawnTransition, Replay } from "./replay.ts";
 import { coveringPaths } from "./walk.ts";

@@ -1,6 +1,6 @@
 import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
 import { getShortestPaths } from "xstate/graph";
-import { stableJson } from "#api/json.ts";
+import { stableJson } from "#util/json.ts";
 import type { Walk } from "./samples/samples.ts";
 
 interface Event {

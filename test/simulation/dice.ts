@@ -1,6 +1,6 @@
-import { fnv1a32 } from "#api/hash.ts";
 import type { Random } from "#kube/ports.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { fnv1a32 } from "#util/hash.ts";
 
 /**
  * Draws random values from a {@link Random}. Each purpose has a separate stream, so that one kind of event does not shift all

@@ -4,12 +4,12 @@ import type { WorkflowAction, WorkflowActionSpec, WorkflowActionStatus } from "#
 import type { WorkflowRun, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { ObjectMeta } from "#api/meta.ts";
 import { runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { createTally } from "#controllers/tally.ts";
 import { createWorkflowRunTtl } from "#controllers/ttl/index.ts";
 import { createWorkflowActionController } from "#controllers/workflow-action/index.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { timestamp } from "#util/time.ts";
 
 export const namespace = "default";
 

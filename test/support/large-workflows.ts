@@ -4,7 +4,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import type { Found, Seen } from "#controllers/workflow-run/seen.ts";
+import type { Found, Seen } from "#controllers/workflow-run/run/observed-state.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 
 /** Steps full of expressions. */

@@ -2,7 +2,6 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { LogItem } from "#api/log-api.ts";
 import { itemsIn, type LogGroup } from "#api/log-api.ts";
 import { encodeRecord, type LogRecord } from "#api/log-record.ts";
-import { timestamp } from "#api/time.ts";
 import { type AgentLogs, LogUnavailableError, PodGoneError, type Runs } from "#extension-api/logs/ports.ts";
 import { parseLogQuery } from "#extension-api/logs/query.ts";
 import {
@@ -21,6 +20,7 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { AgentFileLog } from "#local/logs/agent-file-log.ts";
 import type { LogFile } from "#local/logs/line-file.ts";
+import { timestamp } from "#util/time.ts";
 import { StoredLog } from "./stored-log.ts";
 import { podServer } from "./stored-pods.ts";
 

@@ -8,9 +8,9 @@ import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import pg from "pg";
-import { tryOrUndefined } from "#api/fallback.ts";
 import { systemRandom } from "#kube/system-random.ts";
 import { loopbackCertificate } from "#tls/certificate.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import { freePort } from "./free-port.ts";
 
 const run = promisify(execFile);

@@ -1,8 +1,8 @@
 import { expect } from "vitest";
 import { labels } from "#api/labels.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import type { Client } from "#kube/resource.ts";
+import { timestamp } from "#util/time.ts";
 
 const name = "scheduled";
 const polling = { timeout: 120_000, interval: 250 };

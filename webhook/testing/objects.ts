@@ -3,7 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiVersion, labels } from "#api/labels.ts";
 import type { NewMeta } from "#api/meta.ts";
-import { finish } from "#api/work.ts";
+import { finish } from "#util/work.ts";
 import type { Lookups } from "../lookups.ts";
 
 /** Test objects for this folder, based on job `build` of WorkflowRun `w` in namespace `n`. */

@@ -9,7 +9,7 @@ import {
   type Logical,
 } from "@actions/expressions/ast";
 import { TokenType } from "@actions/expressions/lexer";
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { listOf } from "../field-error.ts";
 import type { Condition, Expression, Template } from "./compile.ts";
 import { fromData, isStructured, toData } from "./data.ts";

@@ -1,7 +1,7 @@
 import { data, wellKnownFunctions } from "@actions/expressions";
 import type { FunctionDefinition } from "@actions/expressions/funcs/info";
-import { errorMessage } from "#api/error-message.ts";
-import { parseJson } from "#api/json.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { parseJson } from "#util/json.ts";
 import { toData } from "./data.ts";
 import { searches } from "./equal.ts";
 import { limits } from "./limits.ts";

@@ -1,8 +1,8 @@
 import { type Expr, ExpressionError, Lexer, Parser } from "@actions/expressions";
 import type { Token } from "@actions/expressions/lexer";
 import { TokenType } from "@actions/expressions/lexer";
-import { BoundedMap } from "#api/bounded-map.ts";
-import { errorMessage } from "#api/error-message.ts";
+import { BoundedMap } from "#util/bounded-map.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { listOf } from "../field-error.ts";
 import { functionNames, isFunction, isStatusFunction, ownFunctions, statusFunctions } from "./functions.ts";
 import { limits } from "./limits.ts";

@@ -13,7 +13,7 @@ import {
 import type { FunctionDefinition } from "@actions/expressions/funcs/info";
 import { TokenType } from "@actions/expressions/lexer";
 import { truthy } from "@actions/expressions/result";
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { fromData, toData } from "../expressions/data.ts";
 import { isEqual } from "../expressions/equal.ts";
 import { functions, isStatusFunction, type Progress, withStatus } from "../expressions/functions.ts";

@@ -1,7 +1,7 @@
 import type { JobBatch } from "#api/kinds/job.ts";
 import { checkDuration } from "#api/validation/duration.ts";
 import { invalid, required } from "#api/validation/rule.ts";
-import type { Work } from "#api/work.ts";
+import type { Work } from "#util/work.ts";
 import { compileTemplate } from "../expressions/compile.ts";
 import { type FieldError, under } from "../field-error.ts";
 import type { PlainJob } from "../plain/model.ts";

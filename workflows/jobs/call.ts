@@ -1,4 +1,4 @@
-import type { Work } from "#api/work.ts";
+import type { Work } from "#util/work.ts";
 import { compileWith } from "../compile-with.ts";
 import { under } from "../field-error.ts";
 import type { PlainJob } from "../plain/model.ts";

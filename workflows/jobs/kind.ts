@@ -1,4 +1,4 @@
-import type { Work } from "#api/work.ts";
+import type { Work } from "#util/work.ts";
 import type { Template } from "../expressions/compile.ts";
 import type { JobScopes } from "../expressions/scopes.ts";
 import type { JobGraph } from "../graph.ts";

@@ -1,6 +1,6 @@
 import { checkLimits } from "#api/validation/amounts.ts";
 import { invalid, required } from "#api/validation/rule.ts";
-import type { Work } from "#api/work.ts";
+import type { Work } from "#util/work.ts";
 import { foreignErrors, under } from "../field-error.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { JobPlan, StepsWork } from "../plan.ts";

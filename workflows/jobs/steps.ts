@@ -1,5 +1,5 @@
 import { invalid, required } from "#api/validation/rule.ts";
-import type { Work } from "#api/work.ts";
+import type { Work } from "#util/work.ts";
 import { compileSteps } from "../compile-steps.ts";
 import { compileTemplate } from "../expressions/compile.ts";
 import { type FieldError, under } from "../field-error.ts";

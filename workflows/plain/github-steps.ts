@@ -1,7 +1,7 @@
 import { Check } from "@sinclair/typebox/value";
 import { JobSpec } from "#api/kinds/job.ts";
 import { boundOf } from "#api/schema.ts";
-import { clip } from "#api/text.ts";
+import { clip } from "#util/text.ts";
 import { builtinInfo } from "../built-in-actions.ts";
 import { fitted } from "../step-names.ts";
 import { membersOf } from "../written-values.ts";

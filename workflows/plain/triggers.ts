@@ -1,7 +1,7 @@
 import { type Static, type TProperties, type TSchema, Type } from "@sinclair/typebox";
-import { isObject } from "#api/json.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { duplicate } from "#api/validation/rule.ts";
+import { isObject } from "#util/json.ts";
 import { type FieldError, under } from "../field-error.ts";
 import { listed, membersOf } from "../written-values.ts";
 import { closed, hasForm } from "./model.ts";

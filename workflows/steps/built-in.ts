@@ -1,4 +1,4 @@
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import { compileTemplate, type Template } from "../expressions/compile.ts";
 import { type FieldError, under } from "../field-error.ts";
 import type { BuiltInWork } from "../plan.ts";

@@ -1,7 +1,7 @@
-import { parseDuration } from "#api/duration.ts";
 import type { StepSpec } from "#api/kinds/job.ts";
 import { checkDuration } from "#api/validation/duration.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { parseDuration } from "#util/duration.ts";
 import { approverErrors } from "../approvers.ts";
 import { compileTemplate } from "../expressions/compile.ts";
 import type { Scope } from "../expressions/scopes.ts";

@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { errorMessage } from "#api/error-message.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 import { withQuery } from "../model/paths.ts";

@@ -1,5 +1,4 @@
 import { signal } from "@preact/signals";
-import { exponentialDelay } from "#api/backoff.ts";
 import {
   type Ask,
   heartbeatId,
@@ -8,6 +7,7 @@ import {
   type Selection,
   type ServerMessage,
 } from "#console/protocol.ts";
+import { exponentialDelay } from "#util/backoff.ts";
 import { after, now } from "../browser/clock.ts";
 import { checkSession, session } from "./session.ts";
 

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { ask, RefusedError } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 

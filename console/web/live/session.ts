@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
-import { errorMessage } from "#api/error-message.ts";
 import { type OverflowCookies, refreshPath, type SessionInfo, tokenExpiredReason } from "#console/protocol.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { onUnauthorized, RefusedError, send } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 import { loginHandover, logouts, storeCookies, withLoginLock } from "../browser/login-storage.ts";

@@ -1,7 +1,7 @@
-import { exponentialDelay } from "#api/backoff.ts";
 import type { ClientMessage, ServerMessage, TerminalSize } from "#api/session-api.ts";
 import type { TerminalFrame, TerminalNotice } from "#console/protocol.ts";
 import { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
+import { exponentialDelay } from "#util/backoff.ts";
 import { pathTo } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 import { checkSession } from "./session.ts";

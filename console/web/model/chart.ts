@@ -1,6 +1,6 @@
 import type { Timeline, TimelineEntry } from "#api/history/timeline.ts";
-import { parseTime } from "#api/time.ts";
 import type { ChartModel } from "#machines/lib/describe.ts";
+import { parseTime } from "#util/time.ts";
 
 /** An entry of an object's history, linked to the statechart. */
 export interface HistoryStep extends TimelineEntry {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { timestamp } from "#api/time.ts";
+import { timestamp } from "#util/time.ts";
 import { jobTree } from "./job-tree.ts";
 import { timelineOf } from "./timeline.ts";
 

@@ -1,6 +1,7 @@
 /** Computes when each job and step waited and ran, and which jobs determined the duration of the run. */
-import { parseTime } from "#api/time.ts";
+
 import { hasEnded } from "#api/workflow-phases.ts";
+import { parseTime } from "#util/time.ts";
 import type { JobNode } from "./job-tree.ts";
 import type { ShownStep } from "./steps.ts";
 

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
-import { errorMessage } from "#api/error-message.ts";
 import type { Logins } from "#console/protocol.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { ask } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 import { useTitle } from "../browser/page.ts";

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
-import { errorMessage } from "#api/error-message.ts";
 import type { TestCall, TestCallResult } from "#console/protocol.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { sizeOf } from "../model/sizes.ts";
 import { span } from "../model/times.ts";

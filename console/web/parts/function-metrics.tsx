@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
-import { errorMessage } from "#api/error-message.ts";
 import type { FunctionMetrics } from "#api/function-api.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 import type { Fetched } from "../live/fetched.ts";

@@ -1,7 +1,7 @@
 import { useRef, useState } from "preact/hooks";
-import { errorMessage } from "#api/error-message.ts";
 import type { FunctionResource, FunctionRevision } from "#api/kinds/function.ts";
 import { revisionState } from "#sdk/functions/summary.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { Phase } from "./phase.tsx";
 import { type Column, Rows } from "./table.tsx";

@@ -1,5 +1,5 @@
 import { useId, useState } from "preact/hooks";
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import type { JobNode } from "../model/job-tree.ts";
 import type { ShownStep } from "../model/steps.ts";

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
-import { errorMessage } from "#api/error-message.ts";
 import type { SessionFile, SessionResult } from "#api/session-api.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { withQuery } from "../model/paths.ts";
 import { sizeOf } from "../model/sizes.ts";

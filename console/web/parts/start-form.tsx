@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
-import { errorMessage } from "#api/error-message.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { Permissions, StartRequest } from "#console/protocol.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { truthWords } from "#workflows/yaml-words.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { useFetched } from "../live/fetched.ts";

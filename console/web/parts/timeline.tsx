@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
+import { parseTime } from "#util/time.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
 import type { JobNode } from "../model/job-tree.ts";
 import { lookOf } from "../model/phases.ts";

@@ -1,5 +1,5 @@
-import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
+import { formatDuration } from "#util/duration.ts";
 import { useObject } from "../live/objects.ts";
 import { sizeOf } from "../model/sizes.ts";
 

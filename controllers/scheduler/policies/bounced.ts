@@ -1,5 +1,5 @@
-import { exponentialDelay } from "#api/backoff.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
+import { exponentialDelay } from "#util/backoff.ts";
 
 const base = 250;
 const longest = 15_000;

@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import { requestsOf } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
+import { parseTime } from "#util/time.ts";
 
 /** What to do with a Pending Run before looking for a Pod. */
 export type PendingAction =

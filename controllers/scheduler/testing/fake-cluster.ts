@@ -7,7 +7,7 @@ import { isTerminal } from "#api/runs.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
-import { restoreRun, runMachine, runStatus } from "#machines/run.ts";
+import { restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
 import { Engine, type Task, type WriteResult } from "../engine.ts";
 import type { Plugins } from "../framework.ts";
 import { newCounters } from "../metrics.ts";

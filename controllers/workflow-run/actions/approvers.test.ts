@@ -8,7 +8,7 @@ import { annotations, labels } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { createWorkflowSchedule } from "#controllers/workflow-schedule/controller.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
-import { addToActionHistory } from "#machines/action-history.ts";
+import { addToActionHistory } from "#machines/workflow-run/action-history.ts";
 import { ActionWorld, namespace } from "#test/support/action-world.ts";
 import { whyDenied } from "./gates.ts";
 

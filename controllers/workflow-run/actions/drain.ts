@@ -1,11 +1,11 @@
 import type { WorkflowAction, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { ActionHistoryEntry, AppliedAction } from "#api/kinds/workflow-run.ts";
-import { timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { rejectionOf } from "#controllers/workflow-action/index.ts";
 import type { TakenTransition } from "#machines/lib/settle.ts";
 import { clip } from "#machines/lib/text.ts";
-import type { WorkflowRunSnapshot } from "#machines/workflow-run.ts";
+import type { WorkflowRunSnapshot } from "#machines/workflow-run/machine.ts";
+import { timestamp } from "#util/time.ts";
 import { listOf } from "#workflows/field-error.ts";
 import { requestObservers } from "./observe-request.ts";
 import { type ActionRequest, type Applied, type ApplyContext, requestOf } from "./request.ts";

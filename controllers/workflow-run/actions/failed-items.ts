@@ -1,7 +1,7 @@
 /** Selects the jobs with `batch` that run only their failed items in a Retry. */
 import type { Batch } from "#api/kinds/batch.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import type { Reopening } from "#machines/job-status.ts";
+import type { Reopening } from "#machines/job/status.ts";
 import { usesInputs } from "#workflows/input-use.ts";
 import { instanceKey } from "#workflows/matrix.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";

@@ -1,9 +1,9 @@
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
-import { parseTime } from "#api/time.ts";
-import { jobMachine, jobStatus, restoreJob } from "#machines/job.ts";
+import { jobMachine, jobStatus, restoreJob } from "#machines/job/machine.ts";
 import { step } from "#machines/lib/settle.ts";
-import { restoreStepGate, type StepGateEvent, stepGateMachine, stepGateStatus } from "#machines/step-gate.ts";
-import { type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run.ts";
+import { restoreStepGate, type StepGateEvent, stepGateMachine, stepGateStatus } from "#machines/step-gate/machine.ts";
+import { type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
+import { parseTime } from "#util/time.ts";
 import { whyNotApprover } from "#workflows/approvers.ts";
 import { planOf } from "#workflows/matrix.ts";
 import type { Node } from "#workflows/node-field-selector.ts";

@@ -1,10 +1,10 @@
 import type { Observers } from "#machines/lib/observe.ts";
-import type { workflowActionMachine } from "#machines/workflow-action.ts";
+import type { workflowActionMachine } from "#machines/workflow-action/machine.ts";
 import { gateOutputs } from "#workflows/gate-outputs.ts";
 import { outputsUseInputs } from "#workflows/input-use.ts";
 import { missingArtifact } from "#workflows/retry-set.ts";
-import { bytesOf } from "../budget.ts";
-import { ownerOf } from "../family.ts";
+import { ownerOf } from "../run/family.ts";
+import { bytesOf } from "../status/budget.ts";
 import type { ActionRequest } from "./request.ts";
 
 /** Reports what a WorkflowAction requests, and the state of its run after the preceding actions. */

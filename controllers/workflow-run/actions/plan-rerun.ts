@@ -8,7 +8,7 @@ import type { RunValues, WorkflowPlan } from "#workflows/plan.ts";
 import { type Rerun, retrySet } from "#workflows/retry-set.ts";
 import { overrideInputs } from "#workflows/run-inputs.ts";
 import { runValues } from "#workflows/values.ts";
-import { bytesOf } from "../budget.ts";
+import { bytesOf } from "../status/budget.ts";
 import { type ContinuedBatches, continuedBatches } from "./failed-items.ts";
 import { reopenJobs } from "./reopen.ts";
 

@@ -1,14 +1,14 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { jobMachine, jobStatus, restoreJob } from "#machines/job.ts";
-import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "#machines/job-matrix.ts";
-import { formerInstances, type Reopening } from "#machines/job-status.ts";
-import { jobWorkflowMachine, jobWorkflowStatus, restoreJobWorkflow } from "#machines/job-workflow.ts";
+import { jobMachine, jobStatus, restoreJob } from "#machines/job/machine.ts";
+import { formerInstances, type Reopening } from "#machines/job/status.ts";
+import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "#machines/job-matrix/machine.ts";
+import { jobWorkflowMachine, jobWorkflowStatus, restoreJobWorkflow } from "#machines/job-workflow/machine.ts";
 import { step } from "#machines/lib/settle.ts";
 import { instanceKey } from "#workflows/matrix.ts";
 import { chainOf, type JobPlan, type WorkflowPlan } from "#workflows/plan.ts";
 import { instanceKeys, type Placed, type Rerun } from "#workflows/retry-set.ts";
 import { memberOf } from "#workflows/values.ts";
-import { newInstance, stillFormer } from "../instances.ts";
+import { newInstance, stillFormer } from "../job/instances.ts";
 import type { ContinuedBatches } from "./failed-items.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;

@@ -2,11 +2,11 @@ import type { Batch } from "#api/kinds/batch.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { TakenTransition } from "#machines/lib/settle.ts";
-import { type WorkflowRunSnapshot, workflowRunStatus } from "#machines/workflow-run.ts";
+import { type WorkflowRunSnapshot, workflowRunStatus } from "#machines/workflow-run/machine.ts";
 import { authorsOf } from "#workflows/approvers.ts";
 import { matchesNode, parseNodeFieldSelector } from "#workflows/node-field-selector.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
-import type { Budget } from "../budget.ts";
+import type { Budget } from "../status/budget.ts";
 import { type ActiveGate, activeGates, whyDenied } from "./gates.ts";
 import { planRerun, type RerunPlan } from "./plan-rerun.ts";
 

@@ -1,7 +1,7 @@
 import { step } from "#machines/lib/settle.ts";
-import { type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run.ts";
+import { type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { gateOutputs } from "#workflows/gate-outputs.ts";
-import { bytesOf } from "../budget.ts";
+import { bytesOf } from "../status/budget.ts";
 import { sendToGates } from "./gates.ts";
 import type { ActionRequest, Applied } from "./request.ts";
 

@@ -1,7 +1,7 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { failsRun } from "#machines/derive.ts";
 import { step } from "#machines/lib/settle.ts";
-import { workflowRunMachine } from "#machines/workflow-run.ts";
+import { failsRun } from "#machines/work/derive.ts";
+import { workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { listOf } from "#workflows/field-error.ts";
 import { instanceKey } from "#workflows/matrix.ts";
 import { instanceKeys, type Rerun } from "#workflows/retry-set.ts";

@@ -1,6 +1,6 @@
 import { describeCreator } from "#api/action-creator.ts";
 import { step } from "#machines/lib/settle.ts";
-import { workflowRunMachine } from "#machines/workflow-run.ts";
+import { workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { sendToGates } from "./gates.ts";
 import type { ActionRequest, Applied } from "./request.ts";
 

@@ -6,13 +6,13 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { createInformer } from "#kube/informer.ts";
 import type { Random } from "#kube/ports.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { timestamp } from "#util/time.ts";
 
 let world: ActionWorld;
 let watching: AbortController;

@@ -1,5 +1,5 @@
 import { step } from "#machines/lib/settle.ts";
-import { workflowRunMachine } from "#machines/workflow-run.ts";
+import { workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import type { ActionRequest, Applied } from "./request.ts";
 
 /** Suspend: running steps continue, but nothing new starts. */

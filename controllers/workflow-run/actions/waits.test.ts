@@ -4,8 +4,8 @@
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { timestamp } from "#util/time.ts";
 
 let world: ActionWorld;
 beforeEach(async () => {

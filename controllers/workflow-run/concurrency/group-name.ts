@@ -1,6 +1,6 @@
-import { hash8 } from "#api/hash.ts";
 import { ConcurrencyStatus } from "#api/kinds/workflow-run.ts";
 import { boundOf } from "#api/schema.ts";
+import { hash8 } from "#util/hash.ts";
 
 /** The maximum length of a group's name. */
 export const maxGroup = boundOf(ConcurrencyStatus.properties.group);

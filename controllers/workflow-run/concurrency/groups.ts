@@ -1,7 +1,6 @@
 /** Determines whose turn it is in each concurrency group, across WorkflowRuns. */
 
 import { inheritedGroups } from "#api/concurrency-groups.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { groupsOf, type Informers } from "#controllers/informers.ts";
@@ -13,10 +12,11 @@ import {
   isDeadlocked,
   isReplaced,
   restoreConcurrency,
-} from "#machines/concurrency.ts";
+} from "#machines/concurrency/machine.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
+import { jsonEqual } from "#util/json.ts";
 import { maxLevels } from "#workflows/uses.ts";
-import { familyOf, isNeededBy } from "../family.ts";
+import { familyOf, isNeededBy } from "../run/family.ts";
 import { findDeadlocks, type Waiter } from "./deadlocks.ts";
 import { legacyGroupName } from "./group-name.ts";
 import { watchLeftovers } from "./leftovers.ts";

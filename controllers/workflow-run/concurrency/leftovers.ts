@@ -2,12 +2,12 @@
 
 import type { KubeObject } from "#api/meta.ts";
 import { isTerminal } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
 import { executionGroups, type Informers } from "#controllers/informers.ts";
 import type { Informer } from "#kube/informer.ts";
 import type { PassTime } from "#kube/pass-time.ts";
 import type { Clock } from "#kube/ports.ts";
-import { familyOf } from "../family.ts";
+import { parseTime } from "#util/time.ts";
+import { familyOf } from "../run/family.ts";
 import { groupKeyOf, type Member } from "./members.ts";
 
 /** A deleted Run cannot report that its program has exited. The agent kills the program 2 seconds after it sees the deletion. */

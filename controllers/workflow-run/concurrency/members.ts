@@ -1,6 +1,6 @@
 import { inheritedGroups } from "#api/concurrency-groups.ts";
 import type { ConcurrencyStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
+import { parseTime } from "#util/time.ts";
 
 /** A run or a job in a concurrency group. */
 export interface Member extends ConcurrencyStatus {

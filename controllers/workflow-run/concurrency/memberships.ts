@@ -4,10 +4,15 @@ import {
   maxListedJobs,
   type WorkflowRunStatus,
 } from "#api/kinds/workflow-run.ts";
-import { timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { concurrencyMachine, concurrencyStatus, newMembership, restoreConcurrency } from "#machines/concurrency.ts";
+import {
+  concurrencyMachine,
+  concurrencyStatus,
+  newMembership,
+  restoreConcurrency,
+} from "#machines/concurrency/machine.ts";
 import { step } from "#machines/lib/settle.ts";
+import { timestamp } from "#util/time.ts";
 import { queueConflict } from "#workflows/compile-concurrency.ts";
 import { type ContextValues, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import type { ConcurrencyPlan } from "#workflows/plan.ts";

@@ -1,4 +1,4 @@
-import type { concurrencyMachine, GroupFacts } from "#machines/concurrency.ts";
+import type { concurrencyMachine, GroupFacts } from "#machines/concurrency/machine.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { Member } from "./members.ts";
 

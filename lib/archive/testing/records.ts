@@ -2,7 +2,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { apiVersion } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
-import { timestamp } from "#api/time.ts";
+import { timestamp } from "#util/time.ts";
 import type { ArchiveRecord } from "../port.ts";
 
 export interface RecordOptions extends Partial<Omit<ArchiveRecord, "workflowRun">> {

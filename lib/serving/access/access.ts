@@ -1,5 +1,4 @@
 import { hash } from "node:crypto";
-import { BoundedMap } from "#api/bounded-map.ts";
 import { group, version } from "#api/labels.ts";
 import { sessionsGroup, sessionsVersion } from "#api/session-api.ts";
 import { reviewAccess } from "#kube/access-review.ts";
@@ -7,6 +6,7 @@ import type { Clock } from "#kube/ports.ts";
 import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
+import { BoundedMap } from "#util/bounded-map.ts";
 import { Memo } from "./memo.ts";
 
 /** The permissions that the gateway's routes require. Permission to read a Run grants none of them. */

@@ -1,5 +1,5 @@
-import { BoundedMap } from "#api/bounded-map.ts";
 import type { Clock } from "#kube/ports.ts";
+import { BoundedMap } from "#util/bounded-map.ts";
 
 /** A short-lived cache of results. Concurrent callers for the same key share one lookup. */
 export class Memo<T> {

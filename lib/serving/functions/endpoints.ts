@@ -1,7 +1,6 @@
 import { Type } from "@sinclair/typebox";
 import { type AgentPod, servingAgent } from "#agent-link/port.ts";
 import { type Infer, Model, Text } from "#api/contract.ts";
-import { parseDuration } from "#api/duration.ts";
 import { acceptsCalls, controllingFunction } from "#api/functions.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
@@ -13,6 +12,7 @@ import { createInformer, type Informer } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client, KubeDeps } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { parseDuration } from "#util/duration.ts";
 
 /** The endpoint at which a function Run accepts calls. */
 export interface FunctionEndpoint {

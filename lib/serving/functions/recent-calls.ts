@@ -3,7 +3,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { FunctionMetrics } from "#api/function-api.ts";
-import { parseJson } from "#api/json.ts";
+import { parseJson } from "#util/json.ts";
 
 const windowMinutes = 5;
 /** Each latency bucket is this much wider than the previous one. A percentile is accurate to about 20%. */

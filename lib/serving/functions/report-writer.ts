@@ -1,7 +1,7 @@
-import { parseTime, timestamp } from "#api/time.ts";
 import { configMaps } from "#kube/builtin.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 
 export interface ReportDeps {
   readonly client: Client;

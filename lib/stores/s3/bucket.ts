@@ -9,8 +9,8 @@ import {
   paginateListObjectsV2,
   type S3Client,
 } from "@aws-sdk/client-s3";
-import { collecting } from "#process/garbage-collection.ts";
 import type { Measured } from "#stores/measure.ts";
+import { collecting } from "#util/garbage-collection.ts";
 import { type ClientOptions, createS3Client } from "./client.ts";
 import { type BucketSpec, prefixOf } from "./descriptor.ts";
 import { isMissing, storeError } from "./failures.ts";

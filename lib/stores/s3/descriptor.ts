@@ -1,8 +1,8 @@
-import { stableJson } from "#api/json.ts";
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { podPaths, podVolumes } from "#api/pod-layout.ts";
 import type { StoreDescriptor } from "#stores/descriptor.ts";
+import { stableJson } from "#util/json.ts";
 
 export type BucketSpec = NonNullable<ArtifactStoreSpec["s3"]>;
 

@@ -8,8 +8,8 @@ import {
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
-import { collecting } from "#process/garbage-collection.ts";
 import type { Measured } from "#stores/measure.ts";
+import { collecting } from "#util/garbage-collection.ts";
 import type { BucketSpec } from "./descriptor.ts";
 import { storeError } from "./failures.ts";
 import type { Optional } from "./optional.ts";

@@ -1,4 +1,4 @@
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { type Code, codeOf, type Scope } from "./code.ts";
 import { CelError } from "./errors.ts";
 import { compileRegex } from "./regex.ts";

@@ -2,7 +2,7 @@
  * The real API server uses RE2 for regular expressions in schemas and rules. This module rejects features that RE2 lacks, and
  * translates syntax that differs.
  */
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 
 /** Matches lookaround and backreferences. It also matches escapes and classes, so that they are not mistaken for those. */
 const unsupported = /\\[\s\S]|\[(?:\\[\s\S]|[^\]\\])*\]|(\(\?(?:=|!|<=|<!))/g;

@@ -1,5 +1,5 @@
-import { errorMessage } from "#api/error-message.ts";
-import { jsonEqual } from "#api/json.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { jsonEqual } from "#util/json.ts";
 import { compileRegex } from "../cel/regex.ts";
 import { type FieldError, invalid, noField, notSupported, tooLong, tooMany, typeInvalid } from "../field-errors.ts";
 import { isObject } from "../json.ts";

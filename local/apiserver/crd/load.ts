@@ -1,4 +1,4 @@
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import type { Kind } from "../types.ts";
 import { defineCustomKind } from "./kind.ts";
 import type { CustomResourceDefinition } from "./types.ts";

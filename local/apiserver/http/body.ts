@@ -1,10 +1,10 @@
 import { LineCounter, parseDocument } from "yaml";
-import { errorMessage } from "#api/error-message.ts";
-import { isTextDeeper, maxJsonDepth } from "#api/json.ts";
 import { badRequest, unsupportedMediaType } from "#apiserver/errors.ts";
 import type { StatusError } from "#kube/transport.ts";
 import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { checkYamlNesting } from "#kube/yaml.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { isTextDeeper, maxJsonDepth } from "#util/json.ts";
 import { duplicateFields, memberOffsets } from "./duplicates.ts";
 import { decodeProtobuf, UnknownMessageError } from "./protobuf/decode.ts";
 

@@ -1,4 +1,3 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { ApiStatus, WatchEvent } from "#api/meta.ts";
 import { methodNotAllowed, noSuchResource } from "#apiserver/errors.ts";
 import { type Extension, type Extensions, extensionAt } from "#apiserver/extensions.ts";
@@ -8,6 +7,7 @@ import type { Models } from "#apiserver/openapi/models.ts";
 import { parseRoute, type Route } from "#apiserver/routes.ts";
 import type { Clock } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError, TransportError } from "#kube/transport.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { wantedForm } from "./accept.ts";
 import { readBody } from "./body.ts";
 import { documentRoutes, isPublic } from "./documents.ts";

@@ -1,7 +1,7 @@
 import { type IncomingMessage, type Server, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
-import { errorMessage } from "#api/error-message.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { refuseImpersonation } from "./impersonation.ts";
 import { statusAnswer } from "./message.ts";
 

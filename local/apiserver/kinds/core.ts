@@ -1,4 +1,4 @@
-import { jsonEqual } from "#api/json.ts";
+import { jsonEqual } from "#util/json.ts";
 import { duplicate, type FieldError, forbidden, invalid, required, tooLong } from "../field-errors.ts";
 import { getPath, isObject, isStringMap } from "../json.ts";
 import type { Draft, Kind, StoredObject } from "../types.ts";

@@ -1,4 +1,4 @@
-import { jsonEqual } from "#api/json.ts";
+import { jsonEqual } from "#util/json.ts";
 import { type FieldError, forbidden, required } from "../field-errors.ts";
 import { getPath, isObject, type JsonObject } from "../json.ts";
 import type { Draft, StoredObject } from "../types.ts";

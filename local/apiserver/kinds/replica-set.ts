@@ -1,4 +1,4 @@
-import { jsonEqual } from "#api/json.ts";
+import { jsonEqual } from "#util/json.ts";
 import { type FieldError, invalid, required } from "../field-errors.ts";
 import { getPath, isObject } from "../json.ts";
 import { selects } from "../selectors/label-selector.ts";

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { unlessErrno } from "#api/fallback.ts";
+import { unlessErrno } from "#util/fallback.ts";
 import type { ModelSource } from "./models.ts";
 
 /** The declaration files of the installed client library. */

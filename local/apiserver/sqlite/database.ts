@@ -1,5 +1,5 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { keepPrivate } from "./private-file.ts";
 
 /** One stored object as a row. */

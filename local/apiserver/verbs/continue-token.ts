@@ -1,4 +1,4 @@
-import { parseJson } from "#api/json.ts";
+import { parseJson } from "#util/json.ts";
 import { badRequest } from "../errors.ts";
 import { isObject } from "../json.ts";
 

@@ -1,5 +1,5 @@
-import { jsonEqual } from "#api/json.ts";
 import type { ApiStatus } from "#api/meta.ts";
+import { jsonEqual } from "#util/json.ts";
 import { type Context, keyOfObject, timestamp } from "../context.ts";
 import { copyBody } from "../decode.ts";
 import { badRequest, conflict, forbiddenRequest, invalidOptions } from "../errors.ts";

@@ -1,5 +1,5 @@
-import { jsonEqual } from "#api/json.ts";
 import { deepFreeze } from "#kube/json.ts";
+import { jsonEqual } from "#util/json.ts";
 import { type AdmissionRequest, admit } from "../admission.ts";
 import type { Context } from "../context.ts";
 import { invalidObject, invalidOptions } from "../errors.ts";

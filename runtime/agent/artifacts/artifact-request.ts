@@ -1,8 +1,8 @@
-import { tryOrUndefined } from "#api/fallback.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { checkArtifactName } from "#api/paths.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { isRunUid } from "#stores/location.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 
 /** A download request: `GET /runs/<uid>/artifacts/<name>?run=NAME` (or `workflowRun=NAME`). */
 export interface ArtifactRequest {

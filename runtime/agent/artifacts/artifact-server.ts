@@ -1,4 +1,3 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
@@ -15,6 +14,7 @@ import {
   type OpenedArtifact,
   StoreUnavailableError,
 } from "#stores/port.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { type ArtifactRequest, isRefOf, parseArtifactRequest } from "./artifact-request.ts";
 import { parseRange } from "./byte-range.ts";
 

@@ -2,13 +2,13 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { timestamp } from "#api/time.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger, systemClock, systemRandom } from "#kube/system.ts";
+import { timestamp } from "#util/time.ts";
 import { collectionMarks } from "./collection-marks.ts";
 
 let directory: string;

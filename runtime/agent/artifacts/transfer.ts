@@ -1,12 +1,9 @@
-import { formatDuration } from "#api/duration.ts";
-import { errorMessage } from "#api/error-message.ts";
-import { hash8 } from "#api/hash.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { deadlineOf, silenceMs } from "#api/runs.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { FilesError } from "#files/port.ts";
 import { hasNoResults, readOutputsFile } from "#files/runs.ts";
-import type { AttemptEvent } from "#machines/attempt.ts";
+import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { collectArtifacts } from "#runtime/artifacts/collect.ts";
 import { ArtifactInputError, stageInputs } from "#runtime/artifacts/stage.ts";
 import { withStallTimeout } from "#runtime/artifacts/stall-timeout.ts";
@@ -14,6 +11,9 @@ import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
 import { maskOutputs, revealing } from "#runtime/outputs/revealing.ts";
 import { ArtifactInvalidError, type ArtifactStore, isRetryable, StoreUnavailableError } from "#stores/port.ts";
+import { formatDuration } from "#util/duration.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { hash8 } from "#util/hash.ts";
 import { type AgentDeps, type AttemptDeps, storeTimeoutMs } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 

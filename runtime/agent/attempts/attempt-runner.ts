@@ -11,7 +11,7 @@ import {
   type AttemptSnapshot,
   attemptMachine,
   newAttempt,
-} from "#machines/attempt.ts";
+} from "#machines/attempt/machine.ts";
 import { step } from "#machines/lib/settle.ts";
 import type { ExecutionId, ExecutorHealth } from "#runtime/executor-client.ts";
 import { maskedLogger } from "#runtime/logs/text-mask.ts";

@@ -2,9 +2,9 @@
 import type { Run } from "#api/kinds/run.ts";
 import { retryOf } from "#api/runs.ts";
 import { asError } from "#kube/outcome.ts";
-import type { AttemptEvent } from "#machines/attempt.ts";
-import { type AttemptOutcome, failure, outcomeEvent, withoutOutputs } from "#machines/attempt-outcome.ts";
-import type { RunEvent } from "#machines/run.ts";
+import type { AttemptEvent } from "#machines/attempt/machine.ts";
+import { type AttemptOutcome, failure, outcomeEvent, withoutOutputs } from "#machines/attempt/outcome.ts";
+import type { RunEvent } from "#machines/run/machine.ts";
 import { retryTransient } from "../retry.ts";
 import type { Attempt, AttemptContext } from "./attempt.ts";
 import { type Written, writeTransition } from "./run-status-writer.ts";

@@ -1,12 +1,10 @@
 import { constants } from "node:os";
 import { posix } from "node:path";
-import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { limitAmounts } from "#api/limits.ts";
 import { podContainers } from "#api/pod-layout.ts";
-import { parseTime } from "#api/time.ts";
 import { sleep } from "#kube/ports.ts";
-import type { AttemptEvent } from "#machines/attempt.ts";
+import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { sharesIn } from "#runtime/agent/sharing/background.ts";
 import {
   AttemptOverError,
@@ -20,6 +18,8 @@ import {
 } from "#runtime/executor-client.ts";
 import { Printed } from "#runtime/logs/printed.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { parseTime } from "#util/time.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import type { Attempt } from "./attempt.ts";

@@ -1,6 +1,6 @@
-import { parseTime } from "#api/time.ts";
 import { pods } from "#kube/builtin.ts";
 import { sleep } from "#kube/ports.ts";
+import { parseTime } from "#util/time.ts";
 import type { AgentDeps } from "../deps.ts";
 
 /** The kubelet usually reports a container's termination within two seconds. After this time, the cause stays unknown. */

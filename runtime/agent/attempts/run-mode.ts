@@ -1,4 +1,4 @@
-import type { AttemptEvent } from "#machines/attempt.ts";
+import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import type { Service } from "../services/service.ts";
 import type { Attempt, AttemptContext } from "./attempt.ts";
 import type { Prepared } from "./prepare.ts";

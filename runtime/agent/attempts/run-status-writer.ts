@@ -5,9 +5,9 @@ import { isTerminal } from "#api/runs.ts";
 import { withStatus } from "#api/status.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isConflict, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
-import { withHistory } from "#machines/history.ts";
+import { withHistory } from "#machines/lib/history.ts";
 import { step } from "#machines/lib/settle.ts";
-import { type RunEvent, restoreRun, runMachine, runStatus } from "#machines/run.ts";
+import { type RunEvent, restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
 import type { AgentDeps } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 

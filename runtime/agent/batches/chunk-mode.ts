@@ -1,19 +1,19 @@
 /** Connects the runner of a chunk to its attempt. The agent knows the chunk's items, but nothing about the rest of the Batch. */
 
 import { controllingBatch, firstSegmentOf } from "#api/batches.ts";
-import { parseDuration } from "#api/duration.ts";
-import { errorMessage } from "#api/error-message.ts";
 import type { ChunkReport, ChunkSpec } from "#api/kinds/chunk.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { unpackIndexes } from "#api/packed-indexes.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
 import { isTree } from "#api/source.ts";
 import { isFilesError } from "#files/port.ts";
-import type { AttemptEvent } from "#machines/attempt.ts";
+import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { type ExecuteRequest, ExecutionNotFoundError } from "#runtime/executor-client.ts";
 import { revealing } from "#runtime/outputs/revealing.ts";
 import { putSegment, type Segment } from "#stores/batch-results.ts";
 import { ArtifactInvalidError, ArtifactMissingError, type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
+import { parseDuration } from "#util/duration.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { withStore } from "../artifacts/transfer.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { writeStatus } from "../attempts/attempt-status.ts";

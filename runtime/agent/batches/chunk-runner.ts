@@ -1,10 +1,10 @@
-import { exponentialDelay } from "#api/backoff.ts";
 import { firstSegmentOf } from "#api/batches.ts";
-import { type IndexSet, setOf, unite } from "#api/index-set.ts";
 import type { ChunkReport, ChunkSpec } from "#api/kinds/chunk.ts";
 import { packIndexes } from "#api/packed-indexes.ts";
 import { sleep } from "#kube/ports.ts";
 import type { Segment } from "#stores/batch-results.ts";
+import { exponentialDelay } from "#util/backoff.ts";
+import { type IndexSet, setOf, unite } from "#util/index-set.ts";
 import type { ItemDirectories } from "./item-directories.ts";
 import type { Item, ItemList } from "./item-list.ts";
 import { failure, type ItemEnd, resultLine } from "./item-result.ts";

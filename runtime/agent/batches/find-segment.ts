@@ -3,8 +3,9 @@
  * almost sorted. A binary search therefore ends near the segment, and the search then widens in both directions. It would reach
  * every segment eventually, so only its speed depends on the order.
  */
-import { has, type IndexSet, indexesOf, rangesOf, span, subtract, unite } from "#api/index-set.ts";
+
 import type { SegmentHeader } from "#stores/batch-results.ts";
+import { has, type IndexSet, indexesOf, rangesOf, span, subtract, unite } from "#util/index-set.ts";
 import { concurrentReads, type SegmentReader } from "./segment-reader.ts";
 
 export interface RecordedSegments {

@@ -2,12 +2,12 @@
 
 import { maxItemBytes } from "#api/batch-limits.ts";
 import { linesOf } from "#api/batches.ts";
-import { BoundedMap } from "#api/bounded-map.ts";
-import { has, type IndexSet, indexesOf, rangesOf, setOf, sizeOf } from "#api/index-set.ts";
 import type { Items } from "#api/kinds/chunk.ts";
 import type { UploadRef } from "#api/upload-api.ts";
 import { ArtifactInvalidError, type ArtifactStore, type OpenedArtifact } from "#stores/port.ts";
 import { locateUpload } from "#stores/uploads.ts";
+import { BoundedMap } from "#util/bounded-map.ts";
+import { has, type IndexSet, indexesOf, rangesOf, setOf, sizeOf } from "#util/index-set.ts";
 
 export interface Item {
   readonly index: number;

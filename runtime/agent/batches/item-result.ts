@@ -2,9 +2,9 @@
 import { isUtf8 } from "node:buffer";
 import { maxItemOutputBytes } from "#api/batch-limits.ts";
 import type { ItemResult } from "#api/gateway/batches.ts";
-import { JsonDepthError, jsonProblem, parseJson } from "#api/json.ts";
-import { clip } from "#api/text.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
+import { JsonDepthError, jsonProblem, parseJson } from "#util/json.ts";
+import { clip } from "#util/text.ts";
 import type { Item } from "./item-list.ts";
 import type { Printed } from "./item-stream.ts";
 

@@ -1,9 +1,9 @@
 import { maxItemOutputBytes } from "#api/batch-limits.ts";
-import { formatDuration } from "#api/duration.ts";
 import { isFilesError } from "#files/port.ts";
 import type { Cancel } from "#kube/ports.ts";
 import type { Breach, ExecuteRequest, ExecutionEvent, ExecutionExit } from "#runtime/executor-client.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
+import { formatDuration } from "#util/duration.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import type { Item, ItemList } from "./item-list.ts";

@@ -3,11 +3,11 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { writeLedger } from "#api/batch-ledger.ts";
 import { firstSegmentOf, linesOf } from "#api/batches.ts";
 import type { ResultsQuery } from "#api/gateway/batches.ts";
-import { setOf } from "#api/index-set.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { putSegment } from "#stores/batch-results.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";
+import { setOf } from "#util/index-set.ts";
 import { readResults } from "./read-results.ts";
 
 const upTo = (length: number): number[] => Array.from({ length }, (_, index) => index);

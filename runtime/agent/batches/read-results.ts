@@ -3,6 +3,12 @@ import { type Ledger, readLedger, unfinishedOf } from "#api/batch-ledger.ts";
 import { filesPageBytes } from "#api/batch-limits.ts";
 import { firstSegmentOf, segmentsPerChunk } from "#api/batches.ts";
 import type { ResultsPage } from "#api/gateway/batches.ts";
+import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
+import type { ResultsRequest } from "#api/results-api.ts";
+import { readAll } from "#files/bytes.ts";
+import type { Clock } from "#kube/ports.ts";
+import { filesTarget, type ResultRange, resultRanges, type SegmentHeader } from "#stores/batch-results.ts";
+import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import {
   formatIndexes,
   has,
@@ -15,13 +21,7 @@ import {
   span,
   subtract,
   unite,
-} from "#api/index-set.ts";
-import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
-import type { ResultsRequest } from "#api/results-api.ts";
-import { readAll } from "#files/bytes.ts";
-import type { Clock } from "#kube/ports.ts";
-import { filesTarget, type ResultRange, resultRanges, type SegmentHeader } from "#stores/batch-results.ts";
-import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
+} from "#util/index-set.ts";
 import { findSegment, type RecordedSegments } from "./find-segment.ts";
 import { concurrentReads, SegmentReader, smallSegmentBytes } from "./segment-reader.ts";
 

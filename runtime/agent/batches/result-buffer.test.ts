@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { setOf } from "#api/index-set.ts";
 import { resultRanges } from "#stores/batch-results.ts";
+import { setOf } from "#util/index-set.ts";
 import { ResultBuffer } from "./result-buffer.ts";
 
 const indexes = fc.uniqueArray(fc.nat(30));

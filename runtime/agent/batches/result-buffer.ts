@@ -1,4 +1,4 @@
-import { type IndexSet, setOf, subtract } from "#api/index-set.ts";
+import { type IndexSet, setOf, subtract } from "#util/index-set.ts";
 
 /** The lines of consecutive indexes, as a range of the buffer. */
 interface Piece {

@@ -2,12 +2,12 @@
 import { createHash } from "node:crypto";
 import { Type } from "@sinclair/typebox";
 import { checkSchema } from "#api/check-schema.ts";
-import { tryOrUndefined } from "#api/fallback.ts";
 import { readAll } from "#files/bytes.ts";
 import type { Clock, Random } from "#kube/ports.ts";
-import { collecting } from "#process/garbage-collection.ts";
 import { ArtifactInvalidError, ArtifactMissingError, type CacheStore } from "#stores/port.ts";
 import { only } from "#stores/streams.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
+import { collecting } from "#util/garbage-collection.ts";
 import { type Entry, entriesIn, entryId, hashOfKey, objectsOf, startOfKey, surplus } from "./entries.ts";
 
 export interface CacheKeeperDeps {

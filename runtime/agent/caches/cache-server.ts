@@ -1,13 +1,13 @@
 /** Serves the requests of one attempt, as `api/cache-api.ts` describes. The program controls every file in the directory. */
 import { CacheRequest, type CacheResponse } from "#api/cache-api.ts";
 import { checkSchema } from "#api/check-schema.ts";
-import { errorMessage } from "#api/error-message.ts";
-import { tryOrUndefined } from "#api/fallback.ts";
 import type { Files } from "#files/port.ts";
 import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import { untilStalled } from "#runtime/artifacts/stall-timeout.ts";
 import { ArtifactMissingError, isRetryable } from "#stores/port.ts";
 import { abortable } from "#stores/streams.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import { retryTransient } from "../retry.ts";
 import type { Semaphore } from "../semaphore.ts";
 import type { CacheKeeper } from "./cache-keeper.ts";

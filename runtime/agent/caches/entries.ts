@@ -3,8 +3,9 @@
  * record `ID.json`. The record is written last, so it marks the entry as complete, and it is written again whenever the entry is
  * restored. No ID is used twice, so Pods need no lock.
  */
-import { sha256 } from "#api/hash.ts";
+
 import type { CacheObject } from "#stores/port.ts";
+import { sha256 } from "#util/hash.ts";
 
 /** Every request lists all entries, so their number needs a limit too. */
 export const maxEntries = 2000;

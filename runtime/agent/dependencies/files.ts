@@ -1,5 +1,5 @@
 /** The files that describe a function's dependencies, and the plan that is derived from them. */
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 
 /** The dependencies cannot be installed. The message explains why and what to do. The Run fails with the reason InstallFailed. */
 export class InstallFailedError extends Error {

@@ -1,9 +1,10 @@
 /** Installs a function's dependencies. The installer runs in the executor's container, like the function itself. */
-import { formatDuration } from "#api/duration.ts";
-import { sha256 } from "#api/hash.ts";
-import { stableJson } from "#api/json.ts";
+
 import { type Files, isFilesError } from "#files/port.ts";
 import type { Clock } from "#kube/ports.ts";
+import { formatDuration } from "#util/duration.ts";
+import { sha256 } from "#util/hash.ts";
+import { stableJson } from "#util/json.ts";
 import type { Handler } from "../functions/handler.ts";
 import type { CommandResult, WorkerStarter } from "../functions/worker-starter.ts";
 import { installationDirectory, installOnce } from "./cache.ts";

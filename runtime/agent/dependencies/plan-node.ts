@@ -1,5 +1,5 @@
 /** Plans the installation of JavaScript packages. npm does not read the lock files and registries of most other tools. */
-import { parseJson } from "#api/json.ts";
+import { parseJson } from "#util/json.ts";
 import { at, type DependencyFiles, type FileName, InstallFailedError, type InstallPlan, parse } from "./files.ts";
 
 interface Installer {

@@ -1,7 +1,7 @@
 /** Finds the tool that manages a Python project, and where that tool takes packages from. */
 
 import { parse as parseToml } from "smol-toml";
-import { parseJson } from "#api/json.ts";
+import { parseJson } from "#util/json.ts";
 import { at, type DependencyFiles, type FileName, listOf, parse } from "./files.ts";
 
 export interface Manager {

@@ -1,4 +1,3 @@
-import { parseDuration } from "#api/duration.ts";
 import { defaultCallMs } from "#api/gateway-api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { wholeNumber } from "#api/quantity.ts";
@@ -9,6 +8,7 @@ import type { AgentDeps } from "#runtime/agent/deps.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { AttemptOverError, BootIdChangedError } from "#runtime/executor-client.ts";
+import { parseDuration } from "#util/duration.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
 import { InstallFailedError } from "../dependencies/plan.ts";

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { charsetOf, encodingOf } from "#api/charset.ts";
+import { charsetOf, encodingOf } from "#util/charset.ts";
 import { CallFailedError, type FunctionCall } from "./call.ts";
 
 const textTypes = /^\s*(?:text\/|(?:application\/json|[^;]*\+json)\s*(?:;|$))/i;

@@ -1,5 +1,5 @@
-import { exponentialDelay } from "#api/backoff.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
+import { exponentialDelay } from "#util/backoff.ts";
 
 /** A crash can be an accident, so the first restarts are immediate. */
 const immediateRestarts = 2;

@@ -1,5 +1,5 @@
-import { errorMessage } from "#api/error-message.ts";
 import { encodeFrame, type Frame, FrameReader } from "#runtime/link/frames.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { answerHead } from "./answer-head.ts";
 import { AppLink } from "./app-link.ts";
 import { CallFailedError, type CallFailure, type FunctionAnswer, type FunctionCall } from "./call.ts";

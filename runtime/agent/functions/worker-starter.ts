@@ -1,4 +1,3 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { Files } from "#files/port.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import {
@@ -10,6 +9,7 @@ import {
 } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { Tail } from "#runtime/logs/tail.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { programFiles } from "../handlers/program-files.ts";
 import { CallFailedError } from "./call.ts";

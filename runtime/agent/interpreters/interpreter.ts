@@ -1,5 +1,4 @@
 import { hash } from "node:crypto";
-import { errorMessage } from "#api/error-message.ts";
 import type { CodeEvent, CodeLanguage } from "#api/sessions/code.ts";
 import type { Clock } from "#kube/ports.ts";
 import type {
@@ -9,6 +8,7 @@ import type {
   ExecutorClient,
   OutputStream,
 } from "#runtime/executor-client.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { launchOf } from "./launch.ts";
 import { type InterpreterMessage, type InterpreterRequest, MessageReader, ProtocolError } from "./protocol.ts";

@@ -1,9 +1,9 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { SessionFailure, SessionOperation, SessionResult } from "#api/session-api.ts";
 import { type CodeLanguage, code } from "#api/sessions/code.ts";
 import type { CommandDeps } from "#runtime/agent/sessions/commands.ts";
 import type { Operation } from "#runtime/agent/sessions/operation.ts";
 import { InvalidOperationError, quote, type SessionPaths } from "#runtime/agent/sessions/paths.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { Context } from "./context.ts";
 import { CodeFailure } from "./errors.ts";
 import { EventWriter } from "./event-writer.ts";

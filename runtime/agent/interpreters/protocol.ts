@@ -13,9 +13,9 @@
 import { StringDecoder } from "node:string_decoder";
 import { type TSchema, Type } from "@sinclair/typebox";
 import { checkSchema } from "#api/check-schema.ts";
-import { isObject, parseJson } from "#api/json.ts";
 import { type CodeEvent, codeEvents } from "#api/sessions/code.ts";
 import type { OutputStream } from "#runtime/executor-client.ts";
+import { isObject, parseJson } from "#util/json.ts";
 
 export type InterpreterRequest =
   | {

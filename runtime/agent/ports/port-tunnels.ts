@@ -3,14 +3,14 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { checkSchema } from "#api/check-schema.ts";
-import { errorMessage } from "#api/error-message.ts";
-import { jsonProblem, parseJson } from "#api/json.ts";
 import { podPorts } from "#api/pod-layout.ts";
 import { reservedPortMessage } from "#api/session-ports.ts";
 import { PortRequest, type PortResponse } from "#api/sessions/ports.ts";
 import { joinStreams, portStream } from "#kube/port-stream.ts";
 import { failure, type MessageSocket, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { jsonProblem, parseJson } from "#util/json.ts";
 
 /** Each connection has buffers in the agent, and takes one of the 1,024 connections of its port. */
 const maxPerPod = 512;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sessionMachine } from "#machines/session.ts";
+import { sessionMachine } from "#machines/session/machine.ts";
 import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
 import { observeService, type SeenService, ServiceHost } from "./service-host.ts";
 

@@ -1,4 +1,3 @@
-import { formatDuration } from "#api/duration.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { step } from "#machines/lib/settle.ts";
@@ -8,7 +7,8 @@ import {
   type SessionEvent,
   type SessionSnapshot,
   sessionMachine,
-} from "#machines/session.ts";
+} from "#machines/session/machine.ts";
+import { formatDuration } from "#util/duration.ts";
 import type { Service, ServiceLimits } from "./service.ts";
 
 /** The state of a service as a {@link ServiceHost} observes it. All times are on the monotonic clock. */

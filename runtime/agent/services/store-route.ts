@@ -1,11 +1,11 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { errorMessage } from "#api/error-message.ts";
-import { parseJson } from "#api/json.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import { readAll } from "#files/bytes.ts";
 import type { Clock } from "#kube/ports.ts";
 import { failure } from "#kube/transport.ts";
 import { ArtifactInvalidError, type ArtifactStore, isRetryable } from "#stores/port.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { parseJson } from "#util/json.ts";
 
 export interface StoreRoute {
   readonly maxBytes: number;

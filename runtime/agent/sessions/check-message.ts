@@ -1,8 +1,8 @@
 import { Type } from "@sinclair/typebox";
 import { checkSchema, describeValue } from "#api/check-schema.ts";
-import { isObject } from "#api/json.ts";
 import type { TSchema } from "#api/schema.ts";
 import { type ClientMessage, clientMessages, SessionOperation } from "#api/sessions/messages.ts";
+import { isObject } from "#util/json.ts";
 import { checkSessionPath } from "./paths.ts";
 
 const { send } = clientMessages;

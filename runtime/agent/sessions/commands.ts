@@ -1,7 +1,6 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { CommandOperation, TerminalSize } from "#api/session-api.ts";
 import type { Clock } from "#kube/ports.ts";
-import type { StopCause } from "#machines/session-operation.ts";
+import type { StopCause } from "#machines/session-operation/machine.ts";
 import {
   type ExecuteRequest,
   type ExecutionEvent,
@@ -12,6 +11,7 @@ import {
   ExecutorUnavailableError,
   executionKey,
 } from "#runtime/executor-client.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { lastEventOf, startFailureOf } from "./command-result.ts";
 import type { Operation, OperationEvent } from "./operation.ts";

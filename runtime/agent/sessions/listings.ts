@@ -1,9 +1,9 @@
-import { partitionPoint } from "#api/partition-point.ts";
 import type { SessionFile, SessionResult } from "#api/session-api.ts";
-import { timestamp } from "#api/time.ts";
 import { decodeName } from "#files/names.ts";
 import type { Entry, Files } from "#files/port.ts";
 import type { Clock } from "#kube/ports.ts";
+import { partitionPoint } from "#util/partition-point.ts";
+import { timestamp } from "#util/time.ts";
 
 /** The most entries that a directory can have to be listed or copied. */
 export const maxDirectoryEntries = 100_000;

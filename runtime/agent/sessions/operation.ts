@@ -6,7 +6,7 @@ import {
   type SessionOperationEffect,
   type SessionOperationEvent,
   sessionOperationMachine,
-} from "#machines/session-operation.ts";
+} from "#machines/session-operation/machine.ts";
 
 /** An entry in an operation's event log. Entries are numbered from 1 without gaps. */
 export type OperationEvent = { readonly seq: number } & (

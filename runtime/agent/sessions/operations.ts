@@ -1,10 +1,10 @@
 import { hash } from "node:crypto";
-import { errorMessage } from "#api/error-message.ts";
 import type { SessionFailure, SessionOperation, SessionResult } from "#api/session-api.ts";
 import type { Cancel } from "#kube/ports.ts";
-import type { SessionOperationEffect } from "#machines/session-operation.ts";
+import type { SessionOperationEffect } from "#machines/session-operation/machine.ts";
 import { Interpreters, isCodeOperation } from "#runtime/agent/interpreters/interpreters.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { checkOperation } from "./check-message.ts";
 import { dequeuedEvent } from "./command-result.ts";
 import { type CommandDeps, Commands } from "./commands.ts";

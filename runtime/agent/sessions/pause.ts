@@ -1,7 +1,7 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { hasPauseRequestFailed } from "#api/pausing.ts";
 import { sleep } from "#kube/ports.ts";
+import { errorMessage } from "#util/error-message.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { writeStatus } from "../attempts/attempt-status.ts";
 import { storeTimeoutMs } from "../deps.ts";

@@ -1,8 +1,9 @@
 /** Lists the running commands of a session, and sends signals and input to them. */
-import { errorMessage } from "#api/error-message.ts";
+
 import type { SessionFailure, SessionOperation, SessionResult } from "#api/session-api.ts";
-import { timestamp } from "#api/time.ts";
 import { ExecutionNotFoundError, SignalUnsupportedError } from "#runtime/executor-client.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { timestamp } from "#util/time.ts";
 import type { Commands } from "./commands.ts";
 import type { Operation } from "./operation.ts";
 

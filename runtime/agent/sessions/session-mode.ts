@@ -1,6 +1,6 @@
-import { parseDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import { parseDuration } from "#util/duration.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
 import type { AgentDeps } from "../deps.ts";

@@ -1,4 +1,3 @@
-import { JsonDepthError } from "#api/json.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import {
   type ClientMessage,
@@ -12,6 +11,7 @@ import { failure, type MessageSocket } from "#kube/transport.ts";
 import { killGraceMs } from "#runtime/agent/deps.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
+import { JsonDepthError } from "#util/json.ts";
 import { checkMessage } from "./check-message.ts";
 import type { Operation } from "./operation.ts";
 import { Operations, type OperationsDeps } from "./operations.ts";

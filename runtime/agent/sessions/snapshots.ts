@@ -1,13 +1,14 @@
 /** Saves and restores the files of a session, within the Pod's limits on transfers. */
-import { errorMessage } from "#api/error-message.ts";
+
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { sessionSnapshots } from "#api/resources.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import type { AttemptEvent } from "#machines/attempt.ts";
+import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { loadSnapshot, storeSnapshot } from "#runtime/snapshots/transfer.ts";
 import { ArtifactInvalidError, type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { withStore } from "../artifacts/transfer.ts";
 import { isTransientApiError } from "../attempts/run-status-writer.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";

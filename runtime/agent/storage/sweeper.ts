@@ -1,11 +1,11 @@
 import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
-import { parseTime, timestamp } from "#api/time.ts";
 import { apiVersionOf, type Lease, leases } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { type Random, sleep } from "#kube/ports.ts";
 import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { type SweepDeps, sweepArtifacts } from "../artifacts/artifact-sweep.ts";
 import type { CacheKeeper } from "../caches/cache-keeper.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";

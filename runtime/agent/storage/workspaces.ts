@@ -4,7 +4,6 @@ import { workspaceFinalizer } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
 import { workspaceLayout } from "#files/layout.ts";
 import { writeBinding } from "#files/orphaned-workspaces.ts";
 import { removeWorkspace, type WorkspaceOwner } from "#files/workspaces.ts";
@@ -12,6 +11,7 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { endBackground } from "#runtime/agent/sharing/background.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
+import { parseTime } from "#util/time.ts";
 import type { AgentDeps } from "../deps.ts";
 
 /** What the agent knows of the workspaces that are bound to its Pod. */

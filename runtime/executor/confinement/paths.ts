@@ -1,7 +1,7 @@
 /** Adapter: opens the paths to which Landlock rules refer. */
 import { closeSync, constants, fstatSync, openSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { tryOrUndefined } from "#api/fallback.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 
 export interface OpenPath {
   readonly fd: number;

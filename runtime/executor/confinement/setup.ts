@@ -1,6 +1,6 @@
 /** Turns confinement on when the executor starts. */
 import type { ConfinementMode, ConfinementReport } from "#api/confinement.ts";
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { Domains } from "./domains.ts";
 import { loadLandlock } from "./landlock.ts";
 import { SharedPaths } from "./paths.ts";

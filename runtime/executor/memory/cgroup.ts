@@ -3,7 +3,7 @@
  * bytes.
  */
 import { readFileSync } from "node:fs";
-import { tryOrUndefined } from "#api/fallback.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 
 /** Empty when there is no such file. */
 export function textOf(file: string): string {

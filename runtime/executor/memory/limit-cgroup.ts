@@ -1,9 +1,9 @@
 /** Adapter that lets the kernel enforce the limits on memory and processes. A limit's cgroup is the parent of its executions. */
 import { mkdirSync, writeFileSync } from "node:fs";
-import { tryOrUndefined } from "#api/fallback.ts";
 import type { LimitAmounts } from "#api/limits.ts";
 import { memoryBreach, processBreach } from "#runtime/executor/usage/breaches.ts";
 import type { Breach } from "#runtime/executor-client.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import { sumOf, textOf } from "./cgroup.ts";
 
 export class LimitCgroup {

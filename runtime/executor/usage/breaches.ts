@@ -1,5 +1,5 @@
-import { size } from "#api/text.ts";
 import type { Breach } from "#runtime/executor-client.ts";
+import { size } from "#util/text.ts";
 
 export const memoryBreach = (used: number, limit: number): Breach => ({
   reason: "MemoryLimitExceeded",

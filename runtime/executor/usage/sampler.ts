@@ -1,10 +1,10 @@
 /** Adapter that reads the resource use of this executor's programs from `/proc` (proc_pid_stat(5)). */
 import { readdirSync } from "node:fs";
-import { tryOrUndefined } from "#api/fallback.ts";
 import { sizeOf, sumOf, textOf } from "#runtime/executor/memory/cgroup.ts";
 import { readProcess, statFields } from "#runtime/executor/proc-scan.ts";
 import type { ProcessTags } from "#runtime/executor/tags.ts";
 import type { ExecutionId } from "#runtime/executor-client.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 
 /** Counters that only grow. They include the children that the process has waited for. */
 export interface Counters {

@@ -1,6 +1,6 @@
 /** How full one storage budget is, and which Run is filling it. */
 import type { StorageBudget } from "#api/limits.ts";
-import { size } from "#api/text.ts";
+import { size } from "#util/text.ts";
 import type { Account } from "./account.ts";
 
 /** How long the files of a stopped Run have to disappear, before another Run is stopped. */

@@ -1,6 +1,6 @@
 import { encodeRecords } from "#api/log-lines.ts";
 import { encodeRecord } from "#api/log-record.ts";
-import { timestamp } from "#api/time.ts";
+import { timestamp } from "#util/time.ts";
 
 /** A build log line of typical length. Longer lines repeat it. */
 const words = "compiling module 1234 of 5678 in 91 ms, warnings 0, cache miss; a line of a build as they all are; ";

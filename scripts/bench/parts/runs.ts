@@ -6,7 +6,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { parseTime } from "#api/time.ts";
+import { parseTime } from "#util/time.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
 import { follower, poolOf, type Sighting, timesTo } from "../pool.ts";
 import type { Site } from "../site.ts";

@@ -4,11 +4,11 @@ import { connect } from "node:http2";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { unfinishedRuns } from "#api/runs.ts";
-import { timestamp } from "#api/time.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
 import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
 import { Semaphore } from "#runtime/agent/semaphore.ts";
+import { timestamp } from "#util/time.ts";
 import type { ControlPlane } from "./control-plane.ts";
 
 /** Claims each Run as soon as it is assigned, and ends Runs on request, with the two status writes of a real agent. */

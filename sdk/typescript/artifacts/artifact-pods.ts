@@ -3,13 +3,13 @@ import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { runtimes } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { conditionOf, type Pod, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isForbidden } from "#kube/transport.ts";
 import { storeDescriptors, storeOfPod } from "#stores/descriptors.ts";
+import { timestamp } from "#util/time.ts";
 
 /** The Pods that can read an artifact, or the reason why none can. */
 export type Readers =

@@ -1,4 +1,3 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { podPorts } from "#api/pod-layout.ts";
@@ -8,6 +7,7 @@ import { statusError } from "#kube/http-status.ts";
 import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isTransient, StatusError, TransportError } from "#kube/transport.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { type ArtifactEntry, agentPath, artifactsOfRun, artifactsOfWorkflowRun } from "./artifact-refs.ts";
 import { Download, type DownloadFiles } from "./download.ts";
 import { getOver, type HttpAnswer } from "./http-over.ts";

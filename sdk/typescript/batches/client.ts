@@ -2,7 +2,6 @@
 
 import { isFromArchive } from "#api/archive-api.ts";
 import { isBatchDone } from "#api/batches.ts";
-import { decodeJson } from "#api/exact-json.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Unnamed } from "#api/meta.ts";
@@ -16,6 +15,7 @@ import { type WaitForOptions, WaitTimeoutError, waitFor, waitOptionNames, withTi
 import { emitWarning } from "#sdk/functions/removals.ts";
 import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions } from "#sdk/options.ts";
 import { sourceOf } from "#sdk/source/source.ts";
+import { decodeJson } from "#util/exact-json.ts";
 import type { FunctionRoute } from "../functions/client.ts";
 import { BatchFilesError, BatchStoppedError, batchInfoOf, changeBatch, mapTtlSeconds, retryBatch } from "./batches.ts";
 import { findFiles, uploadFiles } from "./input-files.ts";

@@ -2,11 +2,11 @@
 import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, realpathSync, statSync } from "node:fs";
 import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import { maxItems } from "#api/batch-limits.ts";
-import { errorMessage } from "#api/error-message.ts";
 import { annotations } from "#api/labels.ts";
 import { checkRelativePath } from "#api/paths.ts";
 import { type SendUpload, upload } from "#sdk/source/upload.ts";
 import { InputPacker, maxInputBytes } from "#stores/batch-inputs.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { BatchFilesError } from "./batches.ts";
 import { overwriteError } from "./inferred-base.ts";
 import { type ItemFields, itemFields } from "./items.ts";

@@ -1,10 +1,10 @@
 /** Turns a list of items into the fields of a Batch's spec. */
 import { maxInlineItemsBytes, maxItemBytes, maxItems } from "#api/batch-limits.ts";
-import { errorMessage } from "#api/error-message.ts";
-import { encodeJson } from "#api/exact-json.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import { maxUploadBytes } from "#api/upload-api.ts";
 import { type SendUpload, upload } from "#sdk/source/upload.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { encodeJson } from "#util/exact-json.ts";
 
 /** Items, one on each line. Every line ends with a newline. */
 export interface ItemList {

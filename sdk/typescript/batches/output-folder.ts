@@ -14,7 +14,6 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { filesPageBytes } from "#api/batch-limits.ts";
-import { BoundedMap } from "#api/bounded-map.ts";
 import { ClaimedPaths } from "#api/claimed-paths.ts";
 import type { ItemFile, ItemResult, ResultsPage } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
@@ -25,6 +24,7 @@ import { allowedMode } from "#sdk/artifacts/allowed-mode.ts";
 import { foldedName, isLocalName, isRepositoryMetadata } from "#sdk/artifacts/local-names.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { requestFromStore, withRetries } from "#sdk/source/upload.ts";
+import { BoundedMap } from "#util/bounded-map.ts";
 import { BatchFilesError } from "./batches.ts";
 import { isAmbiguous, overwriteError } from "./inferred-base.ts";
 

@@ -1,7 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
-import { errorMessage } from "#api/error-message.ts";
 import { tokenDirectory } from "#api/pod-layout.ts";
 import { createUserClient } from "#kube/client.ts";
 import { type Credentials, httpTransport } from "#kube/http-transport.ts";
@@ -19,6 +18,7 @@ import { systemRandom } from "#kube/system-random.ts";
 import { apiAccess } from "#process/api-access.ts";
 import { findGateway } from "#sdk/gateway/address.ts";
 import { Gateway } from "#sdk/gateway/gateway.ts";
+import { errorMessage } from "#util/error-message.ts";
 
 /** Selects a cluster. */
 export interface ClusterChoice {

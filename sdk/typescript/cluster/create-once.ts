@@ -1,11 +1,12 @@
 /** Makes the creation of an object safe to repeat, for example after a lost response. */
-import { hash8, sha256 } from "#api/hash.ts";
+
 import { annotations } from "#api/labels.ts";
 import type { KubeObject, Unnamed } from "#api/meta.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { failure, isAlreadyExists, isOverQuota, StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { hash8, sha256 } from "#util/hash.ts";
 import type { CreateOptions } from "./create-options.ts";
 
 /** Options for submitting a task or a workflow. */

@@ -1,11 +1,12 @@
 /** A working function that a deployment replaces with another object. It is restored if the deployment fails. */
-import { errorMessage } from "#api/error-message.ts";
+
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { group } from "#api/labels.ts";
 import { functions } from "#api/resources.ts";
 import { sleep } from "#kube/ports.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { deployFunctionRun, endFunctionRun } from "./function-runs.ts";
 import { awaitSettled, findFunction, findRun, removeFunction, removeFunctionRun, scaleFunction } from "./manage.ts";
 

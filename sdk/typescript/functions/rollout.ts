@@ -1,7 +1,7 @@
 /** Interprets the status of a Function for a client that waits for a rollout. */
 import { scalingOf } from "#api/functions.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { FunctionResource, FunctionRevision } from "#api/kinds/function.ts";
+import { jsonEqual } from "#util/json.ts";
 
 /** A function did not become ready, usually because its handler could not be loaded. The message has the details. */
 export class FunctionNotReadyError extends Error {

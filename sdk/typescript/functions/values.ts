@@ -1,7 +1,7 @@
 /** Function calls that send and return JavaScript values instead of bytes. */
 
-import { charsetOf, encodingOf } from "#api/charset.ts";
-import { decodeJson, encodeJson } from "#api/exact-json.ts";
+import { charsetOf, encodingOf } from "#util/charset.ts";
+import { decodeJson, encodeJson } from "#util/exact-json.ts";
 import { type CallAnswer, type CallOptions, type CallRoute, type CallTarget, callFunction } from "./functions.ts";
 
 /** The function's handler responded with an HTTP status of 400 or higher. */

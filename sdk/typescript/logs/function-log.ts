@@ -3,13 +3,13 @@ import { EventEmitter, on } from "node:events";
 import { replicaSelector } from "#api/functions.ts";
 import type { LogItem } from "#api/log-api.ts";
 import { functions, runs } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { createInformer } from "#kube/informer.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { findFunction, functionDeleted, ifVisible } from "#sdk/functions/manage.ts";
 import { isReplicaNamed, listReplicas } from "#sdk/functions/replicas.ts";
+import { timestamp } from "#util/time.ts";
 import { createLogs, fromStart, type RunLogOptions } from "./logs.ts";
 import { mergeByTime, type ReplicaLogItem } from "./merge.ts";
 

@@ -2,7 +2,6 @@ import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import { groupedStreamType } from "#api/log-api.ts";
 import { encodeRecords } from "#api/log-lines.ts";
-import { timestamp } from "#api/time.ts";
 import { type HttpListener, listen } from "#apiserver/http/listener.ts";
 import { type HttpAnswer, type HttpRequest, jsonAnswer, statusAnswer } from "#apiserver/http/message.ts";
 import { createLogRoute } from "#extension-api/logs/route.ts";
@@ -13,6 +12,7 @@ import { systemClock } from "#kube/system.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import { LogWorld, namespace } from "#test/support/log-world.ts";
+import { timestamp } from "#util/time.ts";
 import { createLogs, fromStart, type LogItem, type RunLogOptions } from "./logs.ts";
 
 let listener: HttpListener | undefined;

@@ -1,10 +1,10 @@
-import { formatDuration } from "#api/duration.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { StatusError } from "#kube/transport.ts";
 import { type CreateOptions, metadataOf } from "#sdk/cluster/create-options.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
+import { formatDuration } from "#util/duration.ts";
 import { apiServerSessions } from "./api-server-route.ts";
 import {
   checkOpeningOptions,

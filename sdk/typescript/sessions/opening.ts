@@ -1,7 +1,8 @@
 /** Logic that both clients share for waiting until a session has a Pod, and for handling its abort signal. */
-import { formatDuration } from "#api/duration.ts";
+
 import type { Clock } from "#kube/ports.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
+import { formatDuration } from "#util/duration.ts";
 import { SessionEndedError, SessionOpenTimeoutError } from "./errors.ts";
 
 /** Why a session is not ready yet, as the status of its Run reports it. */

@@ -1,10 +1,11 @@
 /** The code interpreter of a session. The agent and the interpreter do the work, and this module collects their events. */
-import { decodeJson } from "#api/exact-json.ts";
-import { tryOrUndefined } from "#api/fallback.ts";
+
 import type { SessionOperation, SessionResult } from "#api/session-api.ts";
 import type { CodeContext, CodeError, CodeEvent } from "#api/sessions/code.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
 import { rejectUnknownOptions } from "#sdk/options.ts";
+import { decodeJson } from "#util/exact-json.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import type { CodeExecution, CodeInterpreter, CodeResult, RunCodeOptions } from "./code.ts";
 import { withOutput } from "./errors.ts";
 import type { RemoteOperation } from "./remote-operation.ts";

@@ -1,14 +1,14 @@
 /** Changes the timeout of a session. The Run's `spec.timeout` counts from the start of the session. */
 
-import { formatDuration, maxDurationMs } from "#api/duration.ts";
 import type { SessionInfo } from "#api/gateway/session-info.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { hasPauseRequestFailed } from "#api/pausing.ts";
 import { runs } from "#api/resources.ts";
 import { timeoutOf } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
 import { isConflict } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { formatDuration, maxDurationMs } from "#util/duration.ts";
+import { parseTime } from "#util/time.ts";
 import { getSessionRun, requireOpen, sessionInfoOf } from "./info.ts";
 
 /** Changes when a session ends. These methods do not affect its idle timeout or its lease timeout. */

@@ -2,7 +2,6 @@
 import { createHash } from "node:crypto";
 import { annotations } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import {
   gatewayUploadPath,
   noAgentReason,
@@ -18,6 +17,7 @@ import { systemClock } from "#kube/system-clock.ts";
 import { type ApiRequest, failure, isForbidden, StatusError, TransportError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import type { Gateway } from "#sdk/gateway/gateway.ts";
+import { timestamp } from "#util/time.ts";
 
 /** Sends one request of the Upload API to a Runtime. */
 export type SendUpload = (request: UploadRequest, signal?: AbortSignal) => Promise<UploadResponse>;

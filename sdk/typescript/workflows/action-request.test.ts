@@ -7,7 +7,7 @@ import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Clock } from "#kube/ports.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
-import { actionFailureReasons } from "#machines/workflow-action.ts";
+import { actionFailureReasons } from "#machines/workflow-action/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import {
   ActionError,

@@ -11,7 +11,7 @@ import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";
-import type { ActionFailureReason } from "#machines/workflow-action.ts";
+import type { ActionFailureReason } from "#machines/workflow-action/machine.ts";
 import { createOnce, keyedName } from "../cluster/create-once.ts";
 import { userOf } from "../cluster/user.ts";
 import type { ClientContext } from "../context.ts";

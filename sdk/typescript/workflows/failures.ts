@@ -1,7 +1,7 @@
 /** Finds out why a WorkflowRun failed. The console and `krt` both lead with the result. */
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
 import { stepMessage } from "#api/workflow-summary.ts";
+import { parseTime } from "#util/time.ts";
 import { errorsIn, type LogReport } from "./log-report.ts";
 import { type UsedRuns, usedBy } from "./used-runs.ts";
 

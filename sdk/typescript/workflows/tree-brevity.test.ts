@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { JobPhase } from "#api/kinds/workflow-run.ts";
-import { causeOf } from "#machines/job-status.ts";
-import { whyBad } from "#machines/workflow-run-status.ts";
+import { causeOf } from "#machines/job/status.ts";
+import { whyBad } from "#machines/workflow-run/status.ts";
 import { renderTree } from "./tree.ts";
 
 test("200 jobs fit on 30 lines, showing the failed job, some running jobs, and counts", () => {

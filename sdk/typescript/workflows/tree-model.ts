@@ -9,9 +9,9 @@ import type {
   WorkflowRunPhase,
 } from "#api/kinds/workflow-run.ts";
 import type { Condition } from "#api/meta.ts";
-import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { jobCountsOf, stepMessage, waitOf } from "#api/workflow-summary.ts";
+import { parseTime } from "#util/time.ts";
 import { cut, printable } from "../text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "./used-runs.ts";
 

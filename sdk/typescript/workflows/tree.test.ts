@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { timestamp } from "#api/time.ts";
+import { timestamp } from "#util/time.ts";
 import { renderRun, renderTree, type TreeOptions } from "./tree.ts";
 
 const start = Date.parse("2026-11-30T12:00:00Z");

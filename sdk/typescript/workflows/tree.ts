@@ -1,7 +1,7 @@
-import { formatDuration } from "#api/duration.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { formatDuration } from "#util/duration.ts";
 import { cut, type Paint, paint, printable, size } from "../text.ts";
 import { condensed, withFoldedMatrices, withoutRepeatedMessages } from "./tree-brevity.ts";
 import { runNode, type TreeNode, treeOf } from "./tree-model.ts";

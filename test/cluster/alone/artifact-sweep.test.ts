@@ -1,9 +1,9 @@
 /** Artifacts on Kubernetes, with sweeps every few seconds instead of every hour. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { parseTime } from "#api/time.ts";
 import { leases } from "#kube/builtin.ts";
 import { sweepLease } from "#runtime/agent/storage/sweeper.ts";
+import { parseTime } from "#util/time.ts";
 import { besideAgent, type PodRef } from "../inside.ts";
 import { bashRun, bashRuntime, finished, installPlatform, readyRuntime } from "../platform.ts";
 import { adminClient, apply, testNamespace, until, untilGone } from "../support.ts";

@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { aggregatedCallPath } from "#api/function-api.ts";
-import { stableJson } from "#api/json.ts";
 import { annotations, apiVersion, labels } from "#api/labels.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { leases, networkPolicies } from "#kube/builtin.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { stableJson } from "#util/json.ts";
 import {
   agentOf,
   bashRun,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { formatDuration, parseDuration } from "#api/duration.ts";
 import { wholeNumber } from "#api/quantity.ts";
-import { parseTime, timestamp } from "#api/time.ts";
+import { formatDuration, parseDuration } from "#util/duration.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { mutatedText } from "../mutate.ts";
 import { defineTarget } from "../target.ts";
 

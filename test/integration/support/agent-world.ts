@@ -15,7 +15,7 @@ import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { isConflict } from "#kube/transport.ts";
 import { step } from "#machines/lib/settle.ts";
-import { type RunEvent, restoreRun, runMachine, runStatus } from "#machines/run.ts";
+import { type RunEvent, restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
 import { type Agent, createAgent } from "#runtime/agent/agent.ts";
 import type { Collections } from "#runtime/agent/deps.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";

@@ -4,7 +4,7 @@ import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
 import { runs } from "#api/resources.ts";
 import { runLayout } from "#files/layout.ts";
-import { type AttemptEvent, newAttempt } from "#machines/attempt.ts";
+import { type AttemptEvent, newAttempt } from "#machines/attempt/machine.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { AgentWorld } from "#test/integration/support/agent-world.ts";
 import { artifact } from "../samples/samples.ts";

@@ -4,7 +4,7 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { createBatchController } from "#controllers/batch/controller.ts";
-import { type BatchEvent, type BatchSnapshot, restoreBatch } from "#machines/batch.ts";
+import { type BatchEvent, type BatchSnapshot, restoreBatch } from "#machines/batch/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { arranged, type Stage } from "./arranged.ts";
 import { namespace, Pool } from "./pool.ts";

@@ -1,8 +1,8 @@
 import type { ConcurrencyStatus } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
-import type { ConcurrencyEvent } from "#machines/concurrency.ts";
+import type { ConcurrencyEvent } from "#machines/concurrency/machine.ts";
 import { lifecycle } from "#machines/index.ts";
+import { timestamp } from "#util/time.ts";
 import { alone, behind, inCycle, queued } from "../samples/concurrency.ts";
 import { arranged, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";

@@ -4,7 +4,7 @@ import { functionFinalizer } from "#api/labels.ts";
 import { functions, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { createFunctionController } from "#controllers/function/index.ts";
-import { type FunctionEvent, restoreFunction } from "#machines/function.ts";
+import { type FunctionEvent, restoreFunction } from "#machines/function/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { afterFailedReplica } from "../samples/function.ts";
 import { arranged, type Stage } from "./arranged.ts";

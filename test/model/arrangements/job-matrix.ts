@@ -1,5 +1,5 @@
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
-import { type JobMatrixEvent, restoreJobMatrix } from "#machines/job-matrix.ts";
+import { type JobMatrixEvent, restoreJobMatrix } from "#machines/job-matrix/machine.ts";
 import { instancesSeen } from "../samples/job-matrix.ts";
 import { arranged, type Scene } from "./arranged.ts";
 import { arrangeNeeds, jobScenes } from "./turns.ts";

@@ -1,7 +1,7 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { JobStatus, StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
-import { type JobEvent, restoreJob } from "#machines/job.ts";
+import { type JobEvent, restoreJob } from "#machines/job/machine.ts";
 import { arranged, noAction, type Scene } from "./arranged.ts";
 import { arrangeNeeds, arrangeQueue, arrangeSuspension, jobScenes, suspensionEvents } from "./turns.ts";
 import { artifact, job, step, WorkflowStage } from "./workflow-stage.ts";

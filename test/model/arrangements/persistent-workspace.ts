@@ -2,11 +2,11 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import type { FaultRequest } from "#apiserver/index.ts";
 import { createPersistentWorkspace } from "#controllers/persistent-workspace/index.ts";
-import { type PersistentWorkspaceEvent, restorePersistentWorkspace } from "#machines/persistent-workspace.ts";
+import { type PersistentWorkspaceEvent, restorePersistentWorkspace } from "#machines/persistent-workspace/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { timestamp } from "#util/time.ts";
 import { arranged, noAction, type Scene, type Stage } from "./arranged.ts";
 import { namespace, Pool } from "./pool.ts";
 

@@ -8,7 +8,7 @@ import { createScheduler } from "#controllers/scheduler/index.ts";
 import { controllerReference, type Pod } from "#kube/builtin.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { isNotFound } from "#kube/transport.ts";
-import { type RunEvent, restoreRun } from "#machines/run.ts";
+import { type RunEvent, restoreRun } from "#machines/run/machine.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { AgentWorld } from "#test/integration/support/agent-world.ts";
 import { itemWorker } from "#test/simulation/item-worker.ts";

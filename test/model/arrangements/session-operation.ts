@@ -1,5 +1,5 @@
 import type { SessionOperation } from "#api/session-api.ts";
-import { newSessionOperation, type SessionOperationEvent } from "#machines/session-operation.ts";
+import { newSessionOperation, type SessionOperationEvent } from "#machines/session-operation/machine.ts";
 import { InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
 import { arranged, type Scene, type Stage } from "./arranged.ts";

@@ -1,6 +1,6 @@
 import type { RunEndpoint } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { newSession, type SessionEvent } from "#machines/session.ts";
+import { newSession, type SessionEvent } from "#machines/session/machine.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { AgentWorld } from "#test/integration/support/agent-world.ts";
 import { artifact } from "../samples/samples.ts";

@@ -1,6 +1,6 @@
 import type { StepSpec } from "#api/kinds/job.ts";
-import { newStep } from "#machines/step.ts";
-import { restoreStepGate, type StepGateEvent } from "#machines/step-gate.ts";
+import { newStep } from "#machines/step/machine.ts";
+import { restoreStepGate, type StepGateEvent } from "#machines/step-gate/machine.ts";
 import { arranged, noAction, type Scene } from "./arranged.ts";
 import { arrangeTurn, stepScenes } from "./turns.ts";
 import { job, step, WorkflowStage } from "./workflow-stage.ts";

@@ -1,7 +1,7 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
-import { newStep, restoreStep, type StepEvent } from "#machines/step.ts";
+import { newStep, restoreStep, type StepEvent } from "#machines/step/machine.ts";
 import { resultOutput } from "#workflows/runner-protocol.ts";
 import { arranged, noAction, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";

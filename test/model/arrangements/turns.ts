@@ -5,9 +5,9 @@ import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { JobStatus, StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import type { JobTurnEvent, QueueEvent } from "#machines/job-turn.ts";
+import type { JobTurnEvent, QueueEvent } from "#machines/job/start.ts";
+import type { RetryEvent, TurnEvent } from "#machines/step/start.ts";
 import type { SuspensionEvent } from "#machines/work/cleanup.ts";
-import type { RetryEvent, TurnEvent } from "#machines/work/step-turn.ts";
 import {
   cleanupTurn,
   failedNeed,

@@ -6,7 +6,7 @@ import { createWorkflowActionController } from "#controllers/workflow-action/ind
 import { createWorkflowRestore } from "#controllers/workflow-restore/controller.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { controllerRevisions, namespaces } from "#kube/builtin.ts";
-import { restoreWorkflowAction, type WorkflowActionEvent } from "#machines/workflow-action.ts";
+import { restoreWorkflowAction, type WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { snapshotOf } from "#workflows/snapshot.ts";
 import { archived, holder, target } from "../samples/workflow-action.ts";

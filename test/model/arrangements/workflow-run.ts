@@ -2,14 +2,14 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { JobStatus, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, workflowRuns, workflows } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import { step as send } from "#machines/lib/settle.ts";
 import {
   restoreWorkflowRun,
   type WorkflowRunEvent,
   workflowRunMachine,
   workflowRunStatus,
-} from "#machines/workflow-run.ts";
+} from "#machines/workflow-run/machine.ts";
+import { timestamp } from "#util/time.ts";
 import { ownerReferences } from "../situations/action-requests.ts";
 import { arranged, noAction, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";

@@ -5,8 +5,8 @@ import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowActions } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { namedRuns, namedWorkspaces } from "#controllers/workflow-run/children.ts";
-import { lacksTtl } from "#controllers/workflow-run/follow-ups.ts";
+import { lacksTtl } from "#controllers/workflow-run/children/follow-ups.ts";
+import { namedRuns, namedWorkspaces } from "#controllers/workflow-run/children/names.ts";
 import { all, hasStarted, isUnanswered, type Objects, type Stored, workflowOf } from "./objects.ts";
 
 /** The contents of the API server, which stand for all contents that differ only in ways that decide nothing. */

@@ -10,8 +10,8 @@ import {
   persistentWorkspaceMachine,
   persistentWorkspaceStatus,
   restorePersistentWorkspace,
-} from "#machines/persistent-workspace.ts";
-import { type RunEvent, restoreRun, runMachine, runStatus } from "#machines/run.ts";
+} from "#machines/persistent-workspace/machine.ts";
+import { type RunEvent, restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
 import { memoize } from "./canonical.ts";
 import { metadataOf, now } from "./objects.ts";
 

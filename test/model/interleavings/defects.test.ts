@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { advance } from "#controllers/workflow-run/advance.ts";
-import type { Found, Seen } from "#controllers/workflow-run/seen.ts";
+import { advance } from "#controllers/workflow-run/run/advance.ts";
+import type { Found, Seen } from "#controllers/workflow-run/run/observed-state.ts";
 import { reconcileWorkspace } from "./children.ts";
 import { modelOf, type Steps, sourceOf } from "./model.ts";
 import { type Bounds, explore, summarize } from "./search.ts";

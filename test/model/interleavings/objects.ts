@@ -5,8 +5,8 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject, ObjectMeta } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { timestamp } from "#api/time.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import { timestamp } from "#util/time.ts";
 
 /** The clock stands still, so the order of two independent moves leaves no trace in timestamps. */
 export const now = Date.parse("2026-01-01T00:00:00Z");

@@ -4,9 +4,9 @@ import { persistentWorkspaces, runs, workflowActions } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { createActionInbox } from "#controllers/workflow-run/actions/inbox.ts";
-import type { advance } from "#controllers/workflow-run/advance.ts";
-import { createEffects, type EffectsWiring } from "#controllers/workflow-run/effects.ts";
-import type { Found, Seen, Source } from "#controllers/workflow-run/seen.ts";
+import { createEffects, type EffectsWiring } from "#controllers/workflow-run/children/effects.ts";
+import type { advance } from "#controllers/workflow-run/run/advance.ts";
+import type { Found, Seen, Source } from "#controllers/workflow-run/run/observed-state.ts";
 import { mergePatch } from "#kube/json.ts";
 import { StatusError } from "#kube/transport.ts";
 import {

@@ -1,4 +1,4 @@
-import type { BatchEvent } from "#machines/batch.ts";
+import type { BatchEvent } from "#machines/batch/machine.ts";
 import { always, claims, common, field, type HandlesEvent, has, isSameMessage, number, type Oracle } from "./oracle.ts";
 
 const terminal = ["Succeeded", "Failed", "Cancelled"];

@@ -1,4 +1,4 @@
-import type { ConcurrencyEvent } from "#machines/concurrency.ts";
+import type { ConcurrencyEvent } from "#machines/concurrency/machine.ts";
 import { claims, isSameMessage, type Move, type Oracle, type Status } from "./oracle.ts";
 
 function outcome(before: Status, sent: Move["event"]): [phase: string, message?: string] {

@@ -1,4 +1,4 @@
-import { parseTime } from "#api/time.ts";
+import { parseTime } from "#util/time.ts";
 import {
   always,
   claims,

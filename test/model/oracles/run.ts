@@ -1,5 +1,5 @@
 import type { Retry } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
+import { parseTime } from "#util/time.ts";
 import {
   always,
   claims,

@@ -1,4 +1,4 @@
-import { jsonEqual } from "#api/json.ts";
+import { jsonEqual } from "#util/json.ts";
 import { always, claims, common, field, has, type Oracle } from "./oracle.ts";
 import { deciding, resettable, stepDecisions } from "./turns.ts";
 

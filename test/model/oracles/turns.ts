@@ -2,10 +2,10 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { maxJobAttempts } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
-import type { RetryFacts } from "#machines/job-status.ts";
-import type { JobTurnEvent, QueueEvent } from "#machines/job-turn.ts";
-import type { TurnEvent } from "#machines/work/step-turn.ts";
+import type { JobTurnEvent, QueueEvent } from "#machines/job/start.ts";
+import type { RetryFacts } from "#machines/job/status.ts";
+import type { TurnEvent } from "#machines/step/start.ts";
+import { parseTime } from "#util/time.ts";
 import { always, claims, field, has, isSameMessage, type Move, number, type Oracle, type Status } from "./oracle.ts";
 
 const ends = ["Succeeded", "Failed", "Cancelled", "Skipped"];

@@ -1,5 +1,5 @@
-import { jsonEqual } from "#api/json.ts";
-import type { WorkflowActionEvent } from "#machines/workflow-action.ts";
+import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
+import { jsonEqual } from "#util/json.ts";
 import { claims, common, field, finished, has, type Move, type Oracle, type Status } from "./oracle.ts";
 
 const terminal = ["Succeeded", "Failed"];

@@ -1,4 +1,4 @@
-import { stableJson } from "#api/json.ts";
+import { stableJson } from "#util/json.ts";
 import {
   always,
   claims,

@@ -1,5 +1,5 @@
 import type { AnyMachineSnapshot } from "xstate";
-import type { AttemptEvent, AttemptSnapshot } from "#machines/attempt.ts";
+import type { AttemptEvent, AttemptSnapshot } from "#machines/attempt/machine.ts";
 import { artifact, type Samples, type Walk } from "./samples.ts";
 
 export const attemptSamples: Samples<AttemptEvent> = {

@@ -1,5 +1,5 @@
 import type { AnyMachineSnapshot } from "xstate";
-import type { BatchEvent, BatchSnapshot } from "#machines/batch.ts";
+import type { BatchEvent, BatchSnapshot } from "#machines/batch/machine.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
 
 const message = "text for people";

@@ -1,5 +1,5 @@
-import { timestamp } from "#api/time.ts";
-import { type ConcurrencyEvent, restoreConcurrency } from "#machines/concurrency.ts";
+import { type ConcurrencyEvent, restoreConcurrency } from "#machines/concurrency/machine.ts";
+import { timestamp } from "#util/time.ts";
 import type { Samples, Walk } from "./samples.ts";
 
 export const alone = { type: "GROUP_SEEN", enclosingGroups: [], waitingAhead: 0, newer: [] } as const;

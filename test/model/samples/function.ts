@@ -1,6 +1,6 @@
 import type { AnyMachineSnapshot } from "xstate";
-import { timestamp } from "#api/time.ts";
-import { type FunctionEvent, type FunctionSnapshot, restoreFunction } from "#machines/function.ts";
+import { type FunctionEvent, type FunctionSnapshot, restoreFunction } from "#machines/function/machine.ts";
+import { timestamp } from "#util/time.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
 
 export const functionSamples: Samples<FunctionEvent> = {

@@ -1,6 +1,6 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import type { JobMatrixEvent, JobMatrixSnapshot } from "#machines/job-matrix.ts";
+import type { JobMatrixEvent, JobMatrixSnapshot } from "#machines/job-matrix/machine.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
 import { jobTurnSamples } from "./turns.ts";
 

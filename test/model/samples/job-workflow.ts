@@ -1,6 +1,6 @@
 import type { AnyMachineSnapshot } from "xstate";
-import { type JobWorkflowEvent, type JobWorkflowSnapshot, restoreJobWorkflow } from "#machines/job-workflow.ts";
-import { maxCollisions } from "#machines/step-status.ts";
+import { type JobWorkflowEvent, type JobWorkflowSnapshot, restoreJobWorkflow } from "#machines/job-workflow/machine.ts";
+import { maxCollisions } from "#machines/step/status.ts";
 import { at, bucket, type Samples, type Walk } from "./samples.ts";
 import { jobTurnSamples, queueSamples } from "./turns.ts";
 

@@ -1,7 +1,7 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { type JobEvent, type JobSnapshot, restoreJob } from "#machines/job.ts";
-import { maxCollisions } from "#machines/step-status.ts";
+import { type JobEvent, type JobSnapshot, restoreJob } from "#machines/job/machine.ts";
+import { maxCollisions } from "#machines/step/status.ts";
 import { artifact, at, bucket, type Samples, type Walk } from "./samples.ts";
 import { jobTurnSamples, queueSamples, resumedRun, suspendedRun } from "./turns.ts";
 

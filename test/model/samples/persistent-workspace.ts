@@ -1,5 +1,5 @@
 import type { AnyMachineSnapshot } from "xstate";
-import type { PersistentWorkspaceEvent, PersistentWorkspaceSnapshot } from "#machines/persistent-workspace.ts";
+import type { PersistentWorkspaceEvent, PersistentWorkspaceSnapshot } from "#machines/persistent-workspace/machine.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
 
 const message = "text for people";

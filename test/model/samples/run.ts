@@ -1,6 +1,6 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { Retry } from "#api/runs.ts";
-import { type RunEvent, type RunSnapshot, restoreRun } from "#machines/run.ts";
+import { type RunEvent, type RunSnapshot, restoreRun } from "#machines/run/machine.ts";
 import { artifact, at, type Samples, type Walk } from "./samples.ts";
 
 const once: Retry = { maxAttempts: 1, backoffMs: 1000, reasons: [] };

@@ -1,5 +1,5 @@
 import type { AnyMachineSnapshot } from "xstate";
-import type { SessionOperationEvent, SessionOperationSnapshot } from "#machines/session-operation.ts";
+import type { SessionOperationEvent, SessionOperationSnapshot } from "#machines/session-operation/machine.ts";
 import type { Samples, Walk } from "./samples.ts";
 
 const samples: Samples<SessionOperationEvent> = {

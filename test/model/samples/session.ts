@@ -1,5 +1,5 @@
 import type { AnyMachineSnapshot } from "xstate";
-import type { SessionEvent, SessionSnapshot } from "#machines/session.ts";
+import type { SessionEvent, SessionSnapshot } from "#machines/session/machine.ts";
 import { artifact, type Samples, type Walk } from "./samples.ts";
 
 const sessionSamples: Samples<SessionEvent> = {

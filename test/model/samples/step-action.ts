@@ -1,5 +1,5 @@
 import type { AnyMachineSnapshot } from "xstate";
-import type { ActionStepStatus, StepActionEvent, StepActionSnapshot } from "#machines/step-action.ts";
+import type { ActionStepStatus, StepActionEvent, StepActionSnapshot } from "#machines/step-action/machine.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
 import { resumedRun, suspendedRun, turnSamples } from "./turns.ts";
 

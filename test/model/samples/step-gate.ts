@@ -1,5 +1,5 @@
 import type { AnyMachineSnapshot } from "xstate";
-import type { StepGateEvent, StepGateSnapshot } from "#machines/step-gate.ts";
+import type { StepGateEvent, StepGateSnapshot } from "#machines/step-gate/machine.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
 import { turnSamples } from "./turns.ts";
 

@@ -1,6 +1,6 @@
 import type { AnyMachineSnapshot } from "xstate";
-import { restoreStep, type StepEvent, type StepSnapshot } from "#machines/step.ts";
-import { maxCollisions } from "#machines/step-status.ts";
+import { restoreStep, type StepEvent, type StepSnapshot } from "#machines/step/machine.ts";
+import { maxCollisions } from "#machines/step/status.ts";
 import { at, bucket, type Samples, type Walk } from "./samples.ts";
 import { turnSamples } from "./turns.ts";
 

@@ -1,6 +1,6 @@
 /** The samples that all kinds of jobs, or all kinds of steps, share. */
-import type { JobTurnEvent, QueueEvent } from "#machines/job-turn.ts";
-import type { TurnEvent } from "#machines/work/step-turn.ts";
+import type { JobTurnEvent, QueueEvent } from "#machines/job/start.ts";
+import type { TurnEvent } from "#machines/step/start.ts";
 import { at, type Samples } from "./samples.ts";
 
 const message = "text for people";

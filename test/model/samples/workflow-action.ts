@@ -1,4 +1,4 @@
-import type { WorkflowActionEvent } from "#machines/workflow-action.ts";
+import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
 
 const message = "text for people";

@@ -1,7 +1,7 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { AppliedAction, JobStatus } from "#api/kinds/workflow-run.ts";
-import { isActive, sumOfJobs } from "#machines/derive.ts";
-import type { WorkflowRunEvent, WorkflowRunSnapshot } from "#machines/workflow-run.ts";
+import { isActive, sumOfJobs } from "#machines/work/derive.ts";
+import type { WorkflowRunEvent, WorkflowRunSnapshot } from "#machines/workflow-run/machine.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
 
 const message = "text for people";

@@ -3,7 +3,7 @@ import { causes } from "#api/causes.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import type { WorkflowActionEvent } from "#machines/workflow-action.ts";
+import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
 import { denial, outputs, request, rerun, resume, retry, stop } from "../samples/workflow-action.ts";
 
 export const workflow: WorkflowSpec = {

@@ -1,5 +1,4 @@
 import { type Ledger, readLedger } from "#api/batch-ledger.ts";
-import { span } from "#api/index-set.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -7,7 +6,8 @@ import { packIndexes } from "#api/packed-indexes.ts";
 import { type Accounted, account } from "#controllers/batch/account.ts";
 import { batchObservers } from "#controllers/batch/observe.ts";
 import type { Seen } from "#controllers/batch/seen.ts";
-import { type BatchEvent, batchMachine } from "#machines/batch.ts";
+import { type BatchEvent, batchMachine } from "#machines/batch/machine.ts";
+import { span } from "#util/index-set.ts";
 import { at } from "../samples/samples.ts";
 import { observed, type Situation, testObservers } from "./situations.ts";
 

@@ -1,8 +1,8 @@
-import { timestamp } from "#api/time.ts";
 import { groupSeenBy } from "#controllers/workflow-run/concurrency/groups.ts";
 import type { Member } from "#controllers/workflow-run/concurrency/members.ts";
 import { type GroupSeen, groupObservers } from "#controllers/workflow-run/concurrency/observe-group.ts";
-import { type ConcurrencyEvent, concurrencyMachine } from "#machines/concurrency.ts";
+import { type ConcurrencyEvent, concurrencyMachine } from "#machines/concurrency/machine.ts";
+import { timestamp } from "#util/time.ts";
 import { alone } from "../samples/concurrency.ts";
 import { observed, type Situation, testObservers } from "./situations.ts";
 

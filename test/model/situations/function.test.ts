@@ -2,11 +2,11 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { functionFinalizer, labels } from "#api/labels.ts";
 import { revisionName } from "#api/names.ts";
-import { timestamp } from "#api/time.ts";
 import { functionObservers } from "#controllers/function/observe.ts";
 import { replicaOf } from "#controllers/function/replicas.ts";
 import type { Seen } from "#controllers/function/seen.ts";
-import { functionMachine } from "#machines/function.ts";
+import { functionMachine } from "#machines/function/machine.ts";
+import { timestamp } from "#util/time.ts";
 import { at } from "../samples/samples.ts";
 import { observed, type Situation, testObservers } from "./situations.ts";
 

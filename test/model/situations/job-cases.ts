@@ -2,8 +2,8 @@
 import { expect } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { ConcurrencyStatus, JobStatus } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
-import type { JobTurnEvent, QueueEvent, Slots } from "#machines/job-turn.ts";
+import type { JobTurnEvent, QueueEvent, Slots } from "#machines/job/start.ts";
+import { parseTime } from "#util/time.ts";
 import { leavingOut } from "../arrangements/turns.ts";
 import { type Case, compiled, containing, ending, now, type Objects, planWith, slots } from "./job-objects.ts";
 

@@ -1,6 +1,6 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { jobMatrixObservers, type MatrixSeen, matrixSeen } from "#controllers/workflow-run/observe-matrix.ts";
-import { type JobMatrixEvent, jobMatrixMachine } from "#machines/job-matrix.ts";
+import { jobMatrixObservers, type MatrixSeen, matrixSeen } from "#controllers/workflow-run/job/observe-matrix.ts";
+import { type JobMatrixEvent, jobMatrixMachine } from "#machines/job-matrix/machine.ts";
 import { job, step } from "../arrangements/workflow-stage.ts";
 import { satisfied, sentByRetry, waitingCases } from "./job-cases.ts";
 import { type Case, containing, ending, inPhases, jobSeen, now, type Objects, planWith } from "./job-objects.ts";

@@ -1,10 +1,10 @@
 import { expect } from "vitest";
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { timestamp } from "#api/time.ts";
-import { batchChild } from "#controllers/workflow-run/job-batch.ts";
-import { workflowRunChild } from "#controllers/workflow-run/job-call.ts";
-import { type CallSeen, jobWorkflowObservers } from "#controllers/workflow-run/observe-call.ts";
-import { type JobWorkflowEvent, jobWorkflowMachine } from "#machines/job-workflow.ts";
+import { batchChild } from "#controllers/workflow-run/job/batch.ts";
+import { workflowRunChild } from "#controllers/workflow-run/job/call.ts";
+import { type CallSeen, jobWorkflowObservers } from "#controllers/workflow-run/job/observe-call.ts";
+import { type JobWorkflowEvent, jobWorkflowMachine } from "#machines/job-workflow/machine.ts";
+import { timestamp } from "#util/time.ts";
 import { childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
 import { cancel, groupCases, queuedCases, satisfied, sentByRetry, slotsSeen, waitingCases } from "./job-cases.ts";
 import { containing, ending, inPhases, invalid, jobSeen, now, type Objects, owner, planWith } from "./job-objects.ts";

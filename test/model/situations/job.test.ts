@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
-import { jobObservers, type StepsSeen, stepsSeen } from "#controllers/workflow-run/observe-job.ts";
-import { cancelFacts } from "#controllers/workflow-run/observe-needs.ts";
-import { type JobEvent, jobMachine } from "#machines/job.ts";
+import { cancelFacts } from "#controllers/workflow-run/job/observe-start.ts";
+import { jobObservers, type StepsSeen, stepsSeen } from "#controllers/workflow-run/job/observe-steps.ts";
+import { type JobEvent, jobMachine } from "#machines/job/machine.ts";
+import { parseTime } from "#util/time.ts";
 import { artifact, job, step } from "../arrangements/workflow-stage.ts";
 import { cancel, groupCases, queuedCases, satisfied, sentByRetry, slotsSeen, waitingCases } from "./job-cases.ts";
 import {

@@ -1,12 +1,15 @@
 import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
-import { timestamp } from "#api/time.ts";
 import { type Seen, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { type PassTime, passTime } from "#kube/pass-time.ts";
-import { type PersistentWorkspaceEvent as Event, persistentWorkspaceMachine } from "#machines/persistent-workspace.ts";
-import type { LoseReason, UnboundReason } from "#machines/persistent-workspace-status.ts";
+import {
+  type PersistentWorkspaceEvent as Event,
+  persistentWorkspaceMachine,
+} from "#machines/persistent-workspace/machine.ts";
+import type { LoseReason, UnboundReason } from "#machines/persistent-workspace/status.ts";
+import { timestamp } from "#util/time.ts";
 import { observed, type Situation, testObservers } from "./situations.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");

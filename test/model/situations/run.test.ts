@@ -1,11 +1,11 @@
 import type { Run, RunSpec } from "#api/kinds/run.ts";
-import { parseTime, timestamp } from "#api/time.ts";
 import { recoveryObservers, type Seen } from "#controllers/run-recovery/observe.ts";
 import { type Seen as Decision, type Intent, schedulerObservers } from "#controllers/scheduler/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { type PassTime, passTime } from "#kube/pass-time.ts";
-import { outcomeEvent } from "#machines/attempt-outcome.ts";
-import { type LostReason, type RunEvent, runMachine } from "#machines/run.ts";
+import { outcomeEvent } from "#machines/attempt/outcome.ts";
+import { type LostReason, type RunEvent, runMachine } from "#machines/run/machine.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import type { Input } from "../every-path.ts";
 import { at } from "../samples/samples.ts";
 import { observed, type Situation, testObservers } from "./situations.ts";

@@ -1,7 +1,7 @@
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { actionSeen } from "#controllers/workflow-run/steps/action.ts";
-import { type ActionSeen, stepActionObservers } from "#controllers/workflow-run/steps/observe-action.ts";
-import { type StepActionEvent, stepActionMachine } from "#machines/step-action.ts";
+import { actionSeen } from "#controllers/workflow-run/step/action.ts";
+import { type ActionSeen, stepActionObservers } from "#controllers/workflow-run/step/observe-action.ts";
+import { type StepActionEvent, stepActionMachine } from "#machines/step-action/machine.ts";
 import type { ActionWork } from "#workflows/plan.ts";
 import { type Case, inPhases, now, podLost, suspension } from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";

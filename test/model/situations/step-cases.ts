@@ -1,12 +1,12 @@
 import { expect } from "vitest";
 import type { StepSpec } from "#api/kinds/job.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
-import { timestamp } from "#api/time.ts";
-import { courseOf } from "#controllers/workflow-run/cleanup.ts";
-import type { Chain } from "#controllers/workflow-run/steps/chain.ts";
-import { jobStepList } from "#controllers/workflow-run/steps/context.ts";
-import type { StepSeen } from "#controllers/workflow-run/steps/observe-turn.ts";
-import type { TurnEvent } from "#machines/work/step-turn.ts";
+import { courseOf } from "#controllers/workflow-run/step/cleanup.ts";
+import type { Chain } from "#controllers/workflow-run/step/context.ts";
+import type { StepSeen } from "#controllers/workflow-run/step/observe-start.ts";
+import { jobStepList } from "#controllers/workflow-run/step/scope.ts";
+import type { TurnEvent } from "#machines/step/start.ts";
+import { timestamp } from "#util/time.ts";
 import { job, step } from "../arrangements/workflow-stage.ts";
 import { type Case, containing, ending, jobSeen, now, type Objects, planWith } from "./job-objects.ts";
 

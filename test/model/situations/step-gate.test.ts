@@ -1,7 +1,7 @@
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { timestamp } from "#api/time.ts";
-import { type GateSeen, stepGateObservers } from "#controllers/workflow-run/steps/observe-gate.ts";
-import { type StepGateEvent, stepGateMachine } from "#machines/step-gate.ts";
+import { type GateSeen, stepGateObservers } from "#controllers/workflow-run/step/observe-gate.ts";
+import { type StepGateEvent, stepGateMachine } from "#machines/step-gate/machine.ts";
+import { timestamp } from "#util/time.ts";
 import type { GateWork } from "#workflows/plan.ts";
 import { containing, inPhases, invalid, now } from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";

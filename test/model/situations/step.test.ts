@@ -1,9 +1,9 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { maxJobArtifacts } from "#api/kinds/workflow-run.ts";
-import { timestamp } from "#api/time.ts";
-import { type StepContext, scriptSeen, stepObservers } from "#controllers/workflow-run/steps/observe-script.ts";
-import { type StepEvent, stepMachine } from "#machines/step.ts";
+import { type StepContext, scriptSeen, stepObservers } from "#controllers/workflow-run/step/observe-script.ts";
+import { type StepEvent, stepMachine } from "#machines/step/machine.ts";
+import { timestamp } from "#util/time.ts";
 import { childRunNameOf } from "#workflows/child-run.ts";
 import { resultOutput } from "#workflows/runner-protocol.ts";
 import { artifact, job } from "../arrangements/workflow-stage.ts";

@@ -3,18 +3,18 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { JobStatus, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import { parseTime, timestamp } from "#api/time.ts";
+import type { Found, Source } from "#controllers/workflow-run/run/observed-state.ts";
 import {
   endingObservers,
   observeEnding,
   type RunSeen,
   specObservers,
   workflowRunObservers,
-} from "#controllers/workflow-run/observe-run.ts";
-import type { Found, Source } from "#controllers/workflow-run/seen.ts";
+} from "#controllers/workflow-run/run/observers.ts";
 import { passTime } from "#kube/pass-time.ts";
-import { type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run.ts";
-import type { WorkflowRunFields } from "#machines/workflow-run-status.ts";
+import { type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run/machine.ts";
+import type { WorkflowRunFields } from "#machines/workflow-run/status.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { at } from "../samples/samples.ts";
 import { observed, type Situation, testObservers } from "./situations.ts";

@@ -1,10 +1,11 @@
 /** Guarantees 4, 5 and 6: which jobs a Retry repeats, which results it keeps, and which approvals it asks for again. */
-import { jsonEqual } from "#api/json.ts";
+
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { jsonEqual } from "#util/json.ts";
 import type { Rule } from "../rules/rule.ts";
 import type { World } from "../world.ts";
 import { canBeCleanupJob, conditionValue } from "./conditions.ts";

@@ -1,9 +1,10 @@
 /** Guarantee 3: every timeout fires on time, also while its run is suspended. */
-import { parseDuration } from "#api/duration.ts";
+
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { parseDuration } from "#util/duration.ts";
+import { parseTime } from "#util/time.ts";
 import type { Rule } from "../rules/rule.ts";
 import { maxSkewMs, type World } from "../world.ts";
 import { allStepsOf, attemptOf, type JobView, jobsOf, onRunUpdate, ownerOf, type StepView } from "./views.ts";

@@ -1,12 +1,12 @@
 import { hasArchiveFinalizer } from "#api/archive-state.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Change } from "#apiserver/index.ts";
 import { deletionTimeoutMs } from "#controllers/archive/controller.ts";
+import { jsonEqual } from "#util/json.ts";
+import { parseTime } from "#util/time.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
 import type { SimArchive } from "../sim-archive.ts";
 import { resourceOf } from "../world.ts";

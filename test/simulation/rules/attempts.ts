@@ -1,10 +1,10 @@
-import { jsonEqual } from "#api/json.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal, retryOf } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
 import type { Change } from "#apiserver/index.ts";
 import { type ExecutionExit, type ExecutionId, executionKey } from "#runtime/executor-client.ts";
+import { jsonEqual } from "#util/json.ts";
+import { parseTime } from "#util/time.ts";
 import type { Script } from "../script.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { PodFacts, Report, Rule, Start } from "./rule.ts";

@@ -1,12 +1,12 @@
 import { readLedger, succeededOf, unfinishedOf } from "#api/batch-ledger.ts";
 import { completionsOf, hasBatchEnded, isBatchDone, linesOf } from "#api/batches.ts";
 import type { ItemResult, ResultsQuery } from "#api/gateway/batches.ts";
-import { indexesOf, sizeOf, span, subtract } from "#api/index-set.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
 import { conditionOf } from "#kube/builtin.ts";
 import { readResults } from "#runtime/agent/batches/read-results.ts";
 import type { ArtifactStore } from "#stores/port.ts";
+import { indexesOf, sizeOf, span, subtract } from "#util/index-set.ts";
 import { failsAlways } from "../item-worker.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";

@@ -17,11 +17,11 @@ import {
 } from "#api/resources.ts";
 import { isTerminal, requestsOf } from "#api/runs.ts";
 import { autoscalingOf, capacityOf, replicasOf } from "#api/runtimes.ts";
-import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { conditionOf, controllerRevisions, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { executionKey } from "#runtime/executor-client.ts";
+import { parseTime } from "#util/time.ts";
 import { actionTtlSeconds } from "../components.ts";
 import { ownerOf } from "../guarantees/views.ts";
 import type { World } from "../world.ts";

@@ -1,10 +1,10 @@
 import type { StoredHistory } from "#api/history/record.ts";
 import { type Timeline, type TimelineEntry, timelineOf } from "#api/history/timeline.ts";
-import { jsonEqual } from "#api/json.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { parseTime } from "#api/time.ts";
 import { kindCharts } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
+import { jsonEqual } from "#util/json.ts";
+import { parseTime } from "#util/time.ts";
 import { maxSkewMs, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 

@@ -1,4 +1,3 @@
-import { jsonEqual } from "#api/json.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
@@ -7,6 +6,7 @@ import type { Change } from "#apiserver/index.ts";
 import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { type TransitionTable, transitionTable } from "#machines/lib/transition-rules.ts";
+import { jsonEqual } from "#util/json.ts";
 import { type JobView, jobsOf, type StepView, stepsOf } from "../guarantees/views.ts";
 import type { World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";

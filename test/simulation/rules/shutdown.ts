@@ -1,9 +1,9 @@
-import { jsonEqual } from "#api/json.ts";
 import type { JobStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Change } from "#apiserver/index.ts";
-import { isActive } from "#machines/derive.ts";
+import { isActive } from "#machines/work/derive.ts";
+import { jsonEqual } from "#util/json.ts";
 import { resourceOf } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 

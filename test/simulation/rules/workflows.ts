@@ -1,11 +1,11 @@
-import { jsonEqual } from "#api/json.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Change } from "#apiserver/index.ts";
-import { isActive, isBad } from "#machines/derive.ts";
+import { isActive, isBad } from "#machines/work/derive.ts";
+import { jsonEqual } from "#util/json.ts";
 import { hasStatusFunction } from "../guarantees/conditions.ts";
 import { attemptOf, hasPassed, type JobView, jobsOf, needsOf, type StepView, stepsOf } from "../guarantees/views.ts";
 import { resourceOf, type World } from "../world.ts";

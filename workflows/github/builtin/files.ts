@@ -1,7 +1,7 @@
 /** File operations that several built-in actions share. */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { unlessErrno } from "#api/fallback.ts";
+import { unlessErrno } from "#util/fallback.ts";
 
 const inaccessible = ["ENOENT", "ENOTDIR", "EISDIR", "EACCES", "ELOOP", "ENAMETOOLONG"];
 

@@ -1,10 +1,11 @@
 /** Stores a parsed workflow file as the spec of a Workflow. Expressions and steps are stored as they are written. */
-import { isObject, jsonBytes } from "#api/json.ts";
+
 import type { GithubSettings } from "#api/kinds/github.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { workflowSecrets } from "#api/labels.ts";
-import { clip } from "#api/text.ts";
+import { isObject, jsonBytes } from "#util/json.ts";
+import { clip } from "#util/text.ts";
 import { maxTemplateBytes } from "../../collect-templates.ts";
 import { maxJobs } from "../../compile-workflow.ts";
 import { listOf, under } from "../../field-error.ts";

@@ -2,7 +2,7 @@
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { boundOf } from "#api/schema.ts";
-import { clip } from "#api/text.ts";
+import { clip } from "#util/text.ts";
 import { convertInput } from "../../inputs.ts";
 import { conditionSource, expressionsIn, parseSource, usageOf } from "../expression.ts";
 import { runnerMembers } from "../plan/early.ts";

@@ -1,7 +1,8 @@
 /** GitHub allows more IDs than the names of Kubernetes objects can express. Expressions still use the IDs in the file. */
-import { hash8 } from "#api/hash.ts";
+
 import { identifierPattern } from "#api/kinds/job.ts";
 import { namePart } from "#api/names.ts";
+import { hash8 } from "#util/hash.ts";
 import { completeStep, hookName, setupStep } from "../../plain/github-steps.ts";
 import type { GithubStep } from "../../runner-protocol.ts";
 import { wantedName } from "../../step-names.ts";

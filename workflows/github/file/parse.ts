@@ -1,4 +1,4 @@
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import { listed, membersOf } from "../../written-values.ts";
 import { githubFindings } from "./github-parser.ts";
 import type { ActionDefinition, Finding, GithubWorkflow, Position, Problem } from "./model.ts";

@@ -1,5 +1,5 @@
-import { isObject } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
+import { isObject } from "#util/json.ts";
 import { under } from "../../field-error.ts";
 import { expandMatrix } from "../../matrix.ts";
 import { expressionsIn, usageOf } from "../expression.ts";

@@ -1,5 +1,5 @@
 /** The values of `uses`, and the files that krt must read for a workflow. */
-import { hash8 } from "#api/hash.ts";
+import { hash8 } from "#util/hash.ts";
 import { builtinInfo } from "../../built-in-actions.ts";
 import { workflowName } from "../../written-values.ts";
 import type { ActionDefinition, GithubWorkflow, WrittenStep } from "./model.ts";

@@ -1,7 +1,7 @@
 /** The rules that GitHub enforces, but that its published parser does not check. */
 
-import { errorMessage } from "#api/error-message.ts";
-import { isObject } from "#api/json.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { isObject } from "#util/json.ts";
 import { queueConflict } from "../../compile-concurrency.ts";
 import { under } from "../../field-error.ts";
 import { expandMatrix } from "../../matrix.ts";

@@ -1,5 +1,5 @@
 /** Finds the expressions in a script whose position does not accept a value from outside the workflow file. */
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import { under } from "../../field-error.ts";
 import type { GithubStep } from "../../runner-protocol.ts";
 import { membersOf } from "../../written-values.ts";

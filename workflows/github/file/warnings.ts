@@ -1,6 +1,6 @@
 /** Warnings about the parts of a workflow that kruntimes runs differently than GitHub does. */
 
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import { builtinInfo } from "../../built-in-actions.ts";
 import { under } from "../../field-error.ts";
 import type { GithubStep, Scalar } from "../../runner-protocol.ts";

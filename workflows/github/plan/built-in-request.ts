@@ -1,6 +1,6 @@
 /** Builds the step runner's request for a built-in action or a service in a kruntimes workflow. */
 
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import { builtinInfo } from "../../built-in-actions.ts";
 import { secretOf } from "../../env.ts";
 import type { Template } from "../../expressions/compile.ts";

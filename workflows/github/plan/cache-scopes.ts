@@ -1,6 +1,6 @@
 /** Decides which caches in the artifact store a step can use. */
-import { isObject } from "#api/json.ts";
-import { clip } from "#api/text.ts";
+import { isObject } from "#util/json.ts";
+import { clip } from "#util/text.ts";
 import { builtinInfo } from "../../built-in-actions.ts";
 import type { StepRequest } from "../../runner-protocol.ts";
 import { repositoryUrl } from "../repository.ts";

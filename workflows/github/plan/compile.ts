@@ -4,7 +4,7 @@ import type { WorkflowGithub } from "#api/kinds/github.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { forbidden, invalid, required, tooLong } from "#api/validation/rule.ts";
-import type { Work } from "#api/work.ts";
+import type { Work } from "#util/work.ts";
 import { limits } from "../../expressions/limits.ts";
 import { type FieldError, under } from "../../field-error.ts";
 import { ancestorsOf, buildGraph } from "../../graph.ts";

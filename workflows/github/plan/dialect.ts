@@ -1,8 +1,8 @@
-import { errorMessage } from "#api/error-message.ts";
-import { isObject } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import type { Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { clip } from "#api/text.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { isObject } from "#util/json.ts";
+import { clip } from "#util/text.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import { chainOf, type Dialect, type JobPlan, type RunValues, runsOnOf } from "../../plan.ts";
 import { checkRuntimeName } from "../../runtime-name.ts";

@@ -2,7 +2,7 @@
 import type { Expr } from "@actions/expressions";
 import { Grouping, Logical } from "@actions/expressions/ast";
 import { truthy } from "@actions/expressions/result";
-import { tryOrUndefined } from "#api/fallback.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import { isOr } from "../../expressions/resolve.ts";
 import type { Json } from "../../runner-protocol.ts";
 import { type EvaluationScope, evaluateJson, evaluateTree, expressionsIn, usageOf } from "../expression.ts";

@@ -1,6 +1,7 @@
 /** Selects the Runtime of a GitHub job, and the jobs that a run leaves out. */
-import { isObject } from "#api/json.ts";
+
 import type { GithubSettings } from "#api/kinds/github.ts";
+import { isObject } from "#util/json.ts";
 import type { JobForm } from "../../plain/github-forms.ts";
 import { namedLike } from "../../runtime-name.ts";
 import { listed } from "../../written-values.ts";

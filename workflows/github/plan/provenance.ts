@@ -2,7 +2,7 @@
 
 import type { Expr } from "@actions/expressions";
 import { Binary, FunctionCall, Grouping, Literal, Logical, Unary } from "@actions/expressions/ast";
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import { isOr } from "../../expressions/resolve.ts";
 import type { JobPlan } from "../../plan.ts";
 import type { StepRequest } from "../../runner-protocol.ts";

@@ -1,7 +1,8 @@
 /** Builds the request that the step runner receives for one step of a GitHub job. */
-import { isObject } from "#api/json.ts";
+
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { clip } from "#api/text.ts";
+import { isObject } from "#util/json.ts";
+import { clip } from "#util/text.ts";
 import { builtinInfo } from "../../built-in-actions.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import type { JobForm } from "../../plain/github-forms.ts";

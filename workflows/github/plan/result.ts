@@ -1,8 +1,8 @@
 import { Type } from "@sinclair/typebox";
 import { Check } from "@sinclair/typebox/value";
-import { tryOrUndefined } from "#api/fallback.ts";
-import { parseJson } from "#api/json.ts";
-import { clip } from "#api/text.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
+import { parseJson } from "#util/json.ts";
+import { clip } from "#util/text.ts";
 import { resultLimits, resultOutput, type StepResult } from "../../runner-protocol.ts";
 
 const Result = Type.Partial(

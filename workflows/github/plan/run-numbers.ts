@@ -1,5 +1,5 @@
-import { sha256 } from "#api/hash.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { sha256 } from "#util/hash.ts";
 
 /** Returns a run ID with 15 digits, which shell arithmetic and JSON numbers represent exactly. */
 const runIdOf = (uid: string): string => String(10 ** 14 + Number.parseInt(sha256(uid).slice(0, 12), 16));

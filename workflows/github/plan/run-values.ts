@@ -1,7 +1,8 @@
 /** The contexts that are the same for all jobs of a run of a GitHub workflow. */
-import { isObject } from "#api/json.ts";
+
 import type { GithubCaller, GithubSettings } from "#api/kinds/github.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { isObject } from "#util/json.ts";
 import { convertInput, type InputValue } from "../../inputs.ts";
 import type { GithubPlan, WorkflowPlan } from "../../plan.ts";
 import { originalUidOf } from "../../restored-run.ts";

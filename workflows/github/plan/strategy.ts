@@ -1,4 +1,4 @@
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import type { JobForm } from "../../plain/github-forms.ts";
 import type { JobPlan, StrategyPlan } from "../../plan.ts";

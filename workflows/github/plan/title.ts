@@ -1,9 +1,9 @@
 /**
  * Evaluates the title of a step in the controller. The controller has no secrets, so a title cannot reveal one in any encoding.
  */
-import { tryOrUndefined } from "#api/fallback.ts";
-import { isObject } from "#api/json.ts";
-import { clip } from "#api/text.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
+import { isObject } from "#util/json.ts";
+import { clip } from "#util/text.ts";
 import type { GithubStep } from "../../runner-protocol.ts";
 import { type EvaluationScope, evaluateString, expressionsIn, spansOf, usageOf } from "../expression.ts";
 import { isEarlyPath } from "./early.ts";

@@ -1,5 +1,5 @@
 /** The content of an `action.yml`. */
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import type { GithubStep, Scalar } from "../../runner-protocol.ts";
 import { containerAction } from "./action-reference.ts";
 import { StepError } from "./step-error.ts";

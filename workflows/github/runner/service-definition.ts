@@ -1,5 +1,5 @@
 /** The `services` of a job. */
-import { isObject } from "#api/json.ts";
+import { isObject } from "#util/json.ts";
 import type { Json, Mapping, Scalar } from "../../runner-protocol.ts";
 import { evaluateJson, evaluateString } from "../expression.ts";
 import { StepError } from "./step-error.ts";

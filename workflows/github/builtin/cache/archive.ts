@@ -17,7 +17,7 @@ import { relative, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createZstdCompress, createZstdDecompress } from "node:zlib";
 import { Header, type Parser, Pax, ReadEntry, UnpackSync } from "tar";
-import { collecting } from "#process/garbage-collection.ts";
+import { collecting } from "#util/garbage-collection.ts";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { glob } from "../../runner/system/glob.ts";
 import { isInside } from "../files.ts";

@@ -1,7 +1,7 @@
 /** Finds the action that a step uses, and downloads it if necessary. */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, resolve } from "node:path";
-import { errorMessage } from "#api/error-message.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { loadBuiltIn } from "../../builtin/registry.ts";
 import { type ActionDefinition, actionDefinitionOf } from "../action-definition.ts";
 import { type ActionReference, containerAction, parseActionReference } from "../action-reference.ts";

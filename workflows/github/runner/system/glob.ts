@@ -1,7 +1,7 @@
 /** Finds files by the rules of GitHub's `@actions/glob`. The functions are synchronous, because expressions call them. */
 import { closeSync, lstatSync, openSync, readdirSync, readSync, realpathSync, statSync } from "node:fs";
 import { posix } from "node:path";
-import { unlessErrno } from "#api/fallback.ts";
+import { unlessErrno } from "#util/fallback.ts";
 import { type GlobBase, matches, mayContainMatch, parsePatterns, searchRoots } from "../glob-patterns.ts";
 
 /** Missing files and broken links do not match. */

@@ -1,7 +1,7 @@
 /** Makes the toolchains use the job's home directory, even if they ignore `HOME` or the image points them to a shared directory. */
 import { cpSync, existsSync } from "node:fs";
 import { userInfo } from "node:os";
-import { unlessErrno } from "#api/fallback.ts";
+import { unlessErrno } from "#util/fallback.ts";
 import type { JobDirectories } from "../built-in.ts";
 import type { Environment } from "../secrets.ts";
 import { createRustupHome } from "./rustup-home.ts";

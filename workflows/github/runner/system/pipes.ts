@@ -1,7 +1,7 @@
 /** Named pipes for the output of a program. Node.js cannot create pipes, and starting `mkfifo` is slow, so the steps of a job reuse them. */
 import { spawnSync } from "node:child_process";
 import { closeSync, constants, mkdtempSync, openSync, readSync, renameSync, statSync } from "node:fs";
-import { unlessErrno } from "#api/fallback.ts";
+import { unlessErrno } from "#util/fallback.ts";
 
 export interface PipeDirectories {
   /** Holds the pipes while no program uses them. */

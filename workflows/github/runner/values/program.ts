@@ -1,5 +1,5 @@
 /** Values from outside in scripts for Python, Node.js and any other interpreter. */
-import { parseJson } from "#api/json.ts";
+import { parseJson } from "#util/json.ts";
 import { inString as inNodeString, inTemplate, placeInNode } from "../../../script/node.ts";
 import { type Placement, ScriptParseError } from "../../../script/placement.ts";
 import { inString as inPythonString, placeInPython } from "../../../script/python.ts";

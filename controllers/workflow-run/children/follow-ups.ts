@@ -1,0 +1,54 @@
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { Run } from "#api/kinds/run.ts";
+import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
+import { isTerminal } from "#api/runs.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { isActive } from "#machines/work/derive.ts";
+import type { Seen } from "../run/observed-state.ts";
+
+/** The actions that a stored status implies for objects that no longer belong to a step or job. */
+export interface FollowUps {
+  /**
+   * Child Runs that are no longer needed, because they were replaced or their step was abandoned. They are asked to terminate.
+   */
+  readonly abandoned: readonly Run[];
+  /** The workspaces of finished job attempts. They get their TTL now, and not earlier. */
+  readonly unneeded: readonly PersistentWorkspace[];
+}
+
+/** Whether the Run may still be running and has not been asked to terminate. */
+export const isUnasked = ({ spec, status, metadata }: Run): boolean =>
+  !isTerminal(status?.phase) && metadata.deletionTimestamp === undefined && spec.termination === undefined;
+
+/** Whether the workspace has no TTL, and would be kept forever. */
+export const lacksTtl = ({ spec, metadata }: PersistentWorkspace): boolean =>
+  spec.ttlSecondsAfterUnused === undefined && metadata.deletionTimestamp === undefined;
+
+/** Determines which objects a WorkflowRun no longer needs, given the status that was just stored. */
+export function followUps(seen: Seen, status: WorkflowRunStatus): FollowUps {
+  const wanted = new Set<string>();
+  for (const job of Object.values(status.jobs ?? {})) {
+    if (hasEnded(job.phase)) continue;
+    for (const step of (job.steps ?? []).flatMap((each) => [each, ...(each.steps ?? [])])) {
+      if (isActive(step) && step.runName !== undefined) wanted.add(step.runName);
+    }
+  }
+  const abandoned: Run[] = [];
+  for (const found of seen.runs.values()) {
+    if (found.kind !== "owned") continue;
+    const { object } = found;
+    if (isUnasked(object) && !wanted.has(object.metadata.name)) abandoned.push(object);
+  }
+  const unneeded: PersistentWorkspace[] = [];
+  for (const found of seen.workspaces.values()) {
+    if (found.kind !== "owned") continue;
+    const { object } = found;
+    const { [labels.job]: id = "", [labels.attempt]: attempt } = object.metadata.labels ?? {};
+    const job = status.jobs?.[id];
+    const isEarlier = Number(attempt ?? 1) < (job?.attempt ?? 1);
+    const isOver = job === undefined ? hasEnded(status.phase) : hasEnded(job.phase) || isEarlier;
+    if (isOver && lacksTtl(object)) unneeded.push(object);
+  }
+  return { abandoned, unneeded };
+}

@@ -1,0 +1,36 @@
+import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { workspaceNameOf } from "../job/context.ts";
+
+/** Returns the names of the unfinished Runs in the stored status. */
+export function namedRuns(run: WorkflowRun): string[] {
+  const named = (steps: readonly Pick<StepStatus, "phase" | "runName" | "steps">[]): string[] =>
+    steps.flatMap(({ phase, runName, steps: inner = [] }) =>
+      hasEnded(phase) ? [] : [...(runName === undefined ? [] : [runName]), ...named(inner)],
+    );
+  return jobsOf(run).flatMap(([, job]) => (hasEnded(job.phase) ? [] : named(job.steps ?? [])));
+}
+
+/** Returns the names of the workspaces that jobs may still need, even if only for cleanup. */
+export function namedWorkspaces(run: WorkflowRun): string[] {
+  return jobsOf(run).flatMap(([id, job]) => {
+    const needs = job.steps !== undefined && ["Queued", "Running", "Suspended", "Stopping"].includes(job.phase);
+    return needs ? [workspaceNameOf({ seen: { run }, job: { id } }, job)] : [];
+  });
+}
+
+/** Returns the names of the child WorkflowRuns of unfinished jobs. */
+export function namedChildren(run: WorkflowRun): string[] {
+  return jobsOf(run).flatMap(([, { phase, workflowRunName }]) =>
+    hasEnded(phase) || workflowRunName === undefined ? [] : [workflowRunName],
+  );
+}
+
+/** Returns the names of the child Batches of unfinished jobs. */
+export function namedBatches(run: WorkflowRun): string[] {
+  return jobsOf(run).flatMap(([, { phase, batchName }]) =>
+    hasEnded(phase) || batchName === undefined ? [] : [batchName],
+  );
+}
+
+const jobsOf = (run: WorkflowRun): [string, JobStatus][] => Object.entries(run.status?.jobs ?? {});

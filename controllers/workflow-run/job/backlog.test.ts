@@ -1,0 +1,79 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { RunStatus } from "#api/kinds/run.ts";
+import { annotations } from "#api/labels.ts";
+import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
+import { maxBacklog } from "#machines/job/setup.ts";
+import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { timestamp } from "#util/time.ts";
+
+let world: ActionWorld;
+beforeEach(async () => {
+  world = await new ActionWorld().start();
+});
+afterEach(() => world.stop());
+
+const total = maxBacklog + 3;
+const strategy = { matrix: { n: Array.from({ length: total }, (_, n) => n) } };
+const wide = job(["one", "two"], { strategy });
+const subresource = "status";
+
+async function started(): Promise<number> {
+  await world.plane.elapse(2000);
+  return (await world.plane.client.of(persistentWorkspaces).list({ namespace })).items.length;
+}
+
+async function setRuns(...statuses: RunStatus[]): Promise<void> {
+  const client = world.plane.client.of(runs);
+  for (const { metadata } of (await client.list({ namespace })).items)
+    for (const status of statuses) await client.patch(metadata, { status }, { subresource });
+}
+
+async function setWorkspaces(status: object): Promise<void> {
+  const client = world.plane.client.of(persistentWorkspaces);
+  for (const { metadata } of (await client.list({ namespace })).items)
+    await client.patch(metadata, { status }, { subresource });
+}
+
+const setPods = (readyReplicas: number) =>
+  world.plane.client.of(runtimes).patch({ name: "bash", namespace }, { status: { readyReplicas } }, { subresource });
+
+test("with short steps, another job starts only when a started job has finished", async () => {
+  await world.run("ci", { wide });
+  await world.finish("ci", "wide.0", "one");
+  expect(await started()).toBe(maxBacklog);
+  expect((await world.child("ci", "wide.0", "two"))?.metadata.annotations?.[annotations.sequence]).toBe("1");
+  await world.finish("ci", "wide.0", "two");
+  expect(await started()).toBe(maxBacklog + 1);
+});
+
+test.each([0, 3600_000])("long steps do not hold back other jobs, with a node's clock %i ms ahead", async (skew) => {
+  await world.run("ci", { wide });
+  expect(await started()).toBe(maxBacklog);
+  await setRuns(
+    { phase: "Scheduled", assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1 },
+    { phase: "Running", attempt: 1, startTime: timestamp(world.plane.clock.now() + skew) },
+  );
+  expect(await started()).toBe(total);
+});
+
+test("gates do not hold back other jobs", async () => {
+  await world.run("ci", { wide: { ...wide, steps: [{ name: "gate", suspend: {} }] } });
+  expect(await started()).toBe(total);
+});
+
+test("jobs that are waiting for Pods do not hide the other jobs from autoscaling", async () => {
+  await world.run("ci", { wide });
+  await setWorkspaces({ reason: "NoReadyRuntimePods" });
+  await setRuns({ phase: "Pending", reason: "WorkspaceNotBound" });
+  expect(await started()).toBe(total);
+});
+
+test("a full Runtime holds back only its own jobs, and only until it gets another Pod", async () => {
+  await setPods(1);
+  await world.run("ci", { wide, zed: job(["one"], { "runs-on": "other" }) });
+  await setWorkspaces({ phase: "Bound", runtime: "bash", boundPod: "p", boundPodUID: "u", path: "/workspace/w" });
+  await setRuns({ phase: "Pending", reason: "InsufficientCapacity" });
+  expect(await started()).toBe(maxBacklog + 1);
+  await setPods(2);
+  expect(await started()).toBe(total + 1);
+});

@@ -1,0 +1,68 @@
+/**
+ * Counts the started jobs that are waiting instead of executing. Starting more jobs would only slow those jobs down. Jobs that
+ * execute long steps do not count, so a run still fills a pool of any size.
+ */
+
+import type { Run } from "#api/kinds/run.ts";
+import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
+import { type PassTime, passTime } from "#kube/pass-time.ts";
+import { maxBacklog } from "#machines/job/setup.ts";
+import { isActive } from "#machines/work/derive.ts";
+import { parseTime } from "#util/time.ts";
+import type { Work } from "#util/work.ts";
+import type { Seen } from "../run/observed-state.ts";
+
+/** A step counts as executing after this time. Shorter steps are limited by the API server, and not by slots. */
+export const executingAfterMs = 500;
+
+export interface Backlog {
+  /** The jobs whose step is being created, scheduled or recorded. */
+  inTransit: number;
+  /** The jobs whose step is waiting for a slot, by Runtime. A Runtime is listed only if steps are waiting on all of its Pods. */
+  readonly waitingForSlot: ReadonlyMap<string, number>;
+}
+
+/** Returns the name of the Run of a job's current step. A gate has no Run. */
+export function currentRunName({ steps }: Pick<JobStatus | StepStatus, "steps">): string | undefined {
+  const step: StepStatus | undefined = steps?.find(isActive);
+  return step && (step.runName ?? currentRunName(step));
+}
+
+export function* backlogOf(seen: Seen, jobs: readonly JobStatus[], pass: PassTime): Work<Backlog> {
+  const active = jobs.filter(isActive);
+  // Fewer jobs cannot fill the backlog, so their steps set no timer.
+  const time = active.length < maxBacklog ? passTime(pass.now) : pass;
+  let inTransit = 0;
+  const waiting: Run[] = [];
+  for (const job of active) {
+    const name = currentRunName(job);
+    if (name === undefined) continue;
+    yield;
+    const found = seen.runs.get(name);
+    if (found?.kind !== "owned" || isInTransit(seen, found.object, time)) inTransit++;
+    else if (found.object.status?.reason === "InsufficientCapacity") waiting.push(found.object);
+  }
+  const waitingForSlot = new Map<string, number>();
+  for (const [runtime, runs] of Map.groupBy(waiting, ({ spec }) => spec.runtime)) {
+    const fullPods = new Set(runs.map((run) => workspaceStatusOf(seen, run)?.boundPod));
+    if (fullPods.size >= (seen.runtimeOf(runtime)?.status?.readyReplicas ?? 0))
+      waitingForSlot.set(runtime, runs.length);
+  }
+  return { inTransit, waitingForSlot };
+}
+
+function isInTransit(seen: Seen, run: Run, { now, hasPassed }: PassTime): boolean {
+  const { phase = "Pending", reason, startTime } = run.status ?? {};
+  const start = parseTime(startTime) ?? 0;
+  // The start time comes from the clock of another node, which may be ahead.
+  if (phase === "Running") return start - now < executingAfterMs && !hasPassed(start + executingAfterMs);
+  if (phase !== "Pending" || reason === undefined) return true;
+  // A workspace that is waiting for Pods must not hold back other jobs, because autoscaling counts the workspaces.
+  const workspace = workspaceStatusOf(seen, run);
+  return reason === "WorkspaceNotBound" && (workspace?.phase === "Bound" || workspace?.reason === undefined);
+}
+
+function workspaceStatusOf({ workspaces }: Seen, { spec }: Run) {
+  const found = workspaces.get(spec.workspace?.name ?? "");
+  return found?.kind === "owned" ? found.object.status : undefined;
+}

@@ -1,0 +1,108 @@
+/** The child of a job with `batch`. */
+
+import { hasBatchEnded } from "#api/batches.ts";
+import { listOfText } from "#api/item-text.ts";
+import type { Batch } from "#api/kinds/batch.ts";
+import type { Items } from "#api/kinds/chunk.ts";
+import { batches } from "#api/resources.ts";
+import type { JobFields } from "#machines/job/status.ts";
+import { resolveReference } from "#workflows/artifacts.ts";
+import { childMeta, shareAnnotations } from "#workflows/child-meta.ts";
+import { scriptVariables } from "#workflows/env.ts";
+import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
+import { formatErrors } from "#workflows/field-error.ts";
+import type { batchOutputs } from "#workflows/jobs/batch.ts";
+import type { BatchWork } from "#workflows/plan.ts";
+import { runtimeName } from "#workflows/runtime-name.ts";
+import { compileScript } from "#workflows/script/compile-script.ts";
+import { languageOf, runtimeLanguage } from "#workflows/script/language.ts";
+import { envOf, headOf, type JobContext } from "./context.ts";
+import type { BuiltChild, ChildKind, ChildResult, NotBuilt } from "./observe-call.ts";
+
+export const batchChild: ChildKind<Batch> = {
+  resource: batches,
+  informer: (informers) => informers.batches,
+  find: (seen, name) => seen.batches?.get(name),
+  nameField: (batchName) => ({ batchName }),
+  build: buildBatch,
+  result: endOfBatch,
+};
+
+function itemsOf(context: JobContext, { items, itemsFrom }: BatchWork): { ok: true; items?: Items } | NotBuilt {
+  if (itemsFrom !== undefined) {
+    const found = resolveReference(itemsFrom, "batch.itemsFrom", context.jobs, headOf(context));
+    return "ok" in found ? found : { ok: true, ...(found[0] && { items: { artifact: found[0].ref } }) };
+  }
+  if (items === undefined) return { ok: true };
+  const text = evaluateTemplate(items, headOf(context));
+  if (!text.ok) return { ok: false, message: `batch.items: ${text.message}` };
+  const list = listOfText(text.value);
+  if ("problem" in list) return { ok: false, message: `batch.items ${list.problem}` };
+  const { lines, format } = list;
+  if (lines === "") return { ok: false, message: "batch.items is empty; use `if` to skip a job that has no items" };
+  // The last newline is removed, so that a list within the size limit stays within it.
+  return { ok: true, items: { inline: lines.slice(0, -1), ...(format === "JSON" && { format }) } };
+}
+
+function buildBatch(
+  context: JobContext,
+  work: BatchWork,
+  { attempt = 1, batchName = "" }: JobFields,
+): BuiltChild<Batch> {
+  const values = headOf(context);
+  const runtime = runtimeName(work.runsOn, values);
+  if (!runtime.ok) return { ok: false, message: `runs-on: ${runtime.message}` };
+  const list = itemsOf(context, work);
+  if (!list.ok) return list;
+  const { items } = list;
+  const env = envOf(context);
+  const environment = env.ok ? scriptVariables({ text: "", variables: [] }, values, env.env) : env;
+  if (!environment.ok) return environment;
+  const found = context.seen.runtimeOf(runtime.value);
+  const language = languageOf(work.run, found && runtimeLanguage(found.spec));
+  if (language === undefined) {
+    return { ok: false, message: `Runtime ${runtime.value} does not exist`, waitsForRuntime: true };
+  }
+  const shell = work.pipefail && language === "bash" ? language : undefined;
+  const compiled = compileScript({ text: work.run, expressions: [] }, language, "batch.run", { shell });
+  if (!compiled.ok) return { ok: false, message: formatErrors(compiled.errors) };
+  const owner = context.seen.run;
+  const belonging = { owner, job: context.job.id, jobAttempt: attempt, runtime: runtime.value };
+  const batch = {
+    metadata: { ...childMeta(batchName, "workflow-job", belonging), annotations: shareAnnotations(owner) },
+    spec: {
+      ...work.settings,
+      runtime: runtime.value,
+      source: { inline: compiled.script.source },
+      ...(items && { items }),
+      ...(environment.variables.length > 0 && { env: environment.variables }),
+    },
+  };
+  return { ok: true, child: batch };
+}
+
+function endOfBatch({ metadata, spec, status }: Batch, job: JobFields, isStopping: boolean): ChildResult | undefined {
+  if (status === undefined || !hasBatchEnded(status.phase)) return undefined;
+  const { phase, reason = "", message = "", attempt = 1, succeeded = 0, failed = 0, ledger } = status;
+  // After a Retry of the failed items, the Batch shows its previous result until its next attempt begins.
+  const canContinue = phase !== "Succeeded" && !spec.cancel && !isStopping;
+  const continued = job.opened?.batch;
+  if (canContinue && continued?.name === metadata.name && attempt < continued.attempt) return undefined;
+  const artifacts = ledger?.artifacts && Object.fromEntries(ledger.artifacts.map((ref) => [ref.name, ref]));
+  const outputs: Record<(typeof batchOutputs)[number], string> = {
+    batch: metadata.name,
+    succeeded: String(succeeded),
+    failed: String(failed),
+  };
+  const hasResults = !status.conditions?.some(({ type, status }) => type === "ResultsKept" && status === "False");
+  const command = `krt batch results ${metadata.name} --failed -n ${metadata.namespace}`;
+  const advice = failed > 0 && hasResults ? `; see \`${command}\`` : "";
+  return {
+    succeeded: phase === "Succeeded",
+    noRetry: spec.cancel === true,
+    reason,
+    message: message + advice,
+    outputs,
+    ...(artifacts && { artifacts }),
+  };
+}

@@ -1,0 +1,52 @@
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { wasInterrupted } from "#machines/work/derive.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { type ChildWorkflowRunInput, childWorkflowRun } from "#workflows/child-workflow-run.ts";
+import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
+import { callOf, type WorkflowWork } from "#workflows/plan.ts";
+import { headOf, type JobContext } from "./context.ts";
+import type { ChildKind } from "./observe-call.ts";
+
+/** The child of a job with `uses`. */
+export const workflowRunChild: ChildKind<WorkflowRun> = {
+  resource: workflowRuns,
+  informer: (informers) => informers.workflowRuns,
+  find: (seen, name) => seen.children.get(name),
+  nameField: (workflowRunName) => ({ workflowRunName }),
+  build(context, { workflow }: WorkflowWork, { attempt = 1, collision = 0 }) {
+    const given = inputsOf(context);
+    if (!given.ok) return given;
+    const identity = { owner: context.seen.run, job: context.job.id, jobAttempt: attempt, collision };
+    return { ok: true, child: childWorkflowRun({ ...identity, workflow, inputs: given.inputs, caller: given.caller }) };
+  },
+  result({ status }, _, isStopping) {
+    if (status === undefined || !hasEnded(status.phase)) return undefined;
+    // If the job is stopping, for example because of fail-fast, then it has stopped the child itself.
+    const wasStopped = status.shutdown !== undefined && !isStopping;
+    const noRetry = wasStopped || Object.values(status.jobs ?? {}).some(wasInterrupted);
+    return { ...status, succeeded: status.phase === "Succeeded", noRetry };
+  },
+};
+
+type Given =
+  | ({ readonly ok: true } & Pick<ChildWorkflowRunInput, "inputs" | "caller">)
+  | { readonly ok: false; readonly message: string };
+
+/** Returns the values that the job passes to the Workflow. */
+function inputsOf(context: JobContext): Given {
+  const { dialect } = context.values;
+  try {
+    if (dialect !== undefined) return { ok: true, ...dialect.callArguments(context.job, headOf(context)) };
+  } catch (error) {
+    return { ok: false, message: `with: ${errorMessage(error)}` };
+  }
+  const inputs: [string, string][] = [];
+  for (const [name, template] of callOf(context.job)?.with ?? []) {
+    const result = evaluateTemplate(template, headOf(context));
+    if (!result.ok) return { ok: false, message: `with "${name}": ${result.message}` };
+    inputs.push([name, result.value]);
+  }
+  return { ok: true, inputs: Object.fromEntries(inputs) };
+}

@@ -1,0 +1,118 @@
+/** Jobs with a dedicated Pod, under the real controllers of workflows, workspaces and pools. No Pod ever starts. */
+import { expect, onTestFinished, test } from "vitest";
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { createPersistentWorkspace } from "#controllers/persistent-workspace/index.ts";
+import { reservationOf } from "#controllers/pods.ts";
+import { createRuntimePool } from "#controllers/runtime-pool/index.ts";
+import { replicaSets } from "#kube/builtin.ts";
+import { createClient } from "#kube/client.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
+import type { ResourceType } from "#kube/resource.ts";
+import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { createWorkflowRunController } from "../index.ts";
+
+const namespace = "default";
+const cluster = { imagePullPolicy: undefined, imagePullSecrets: [], agentRole: "agent", agentResources: {} };
+/** The embedded API server does not serve all kinds that a pool needs on Kubernetes. */
+const clusterKinds = ["Node", "ClusterRole", "RoleBinding", "ServiceAccount", "PodDisruptionBudget"];
+
+/** @param rejection the response to a ReplicaSet that has the image `rejected` */
+async function start(rejection = "") {
+  let attempts = 0;
+  const plane = new ControlPlane([
+    // The rejections end, so that a busy loop fails a test instead of blocking it.
+    ({ kind, object }) =>
+      kind === "ReplicaSet" && JSON.stringify(object ?? {}).includes('"image":"rejected"') && ++attempts < 50
+        ? [{ message: rejection, code: 403 as const }]
+        : [],
+  ]);
+  onTestFinished(() => plane.stop());
+  const { client } = plane;
+  const other = createClient(memoryTransport(new TinyApi(), plane.clock));
+  const of = <T extends KubeObject>(type: ResourceType<T>) =>
+    (clusterKinds.includes(type.kind) ? other : client).of(type);
+  await plane.start((deps, informers) => {
+    const workspaces = createPersistentWorkspace(deps, informers, true);
+    const settings = { image: "i", clusterUid: "c", cluster };
+    return [
+      workspaces,
+      createRuntimePool({ ...deps, client: { ...client, of } }, informers, settings, workspaces.onPodRefused),
+      createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 3600, hasContainers: true }),
+    ];
+  });
+  const template = { spec: { containers: [{ name: "runtime", image: "bash" }] } };
+  const isolatedPods = { max: 1, defaultForJobs: true, allowedImages: ["redis", "rejected"] };
+  await plane.create(runtimes, { metadata: { name: "ci", namespace }, spec: { template, replicas: 0, isolatedPods } });
+  const read = async () => (await plane.find(workflowRuns, "w"))?.status;
+  return {
+    plane,
+    read,
+    attempts: () => attempts,
+    async submit(job: Partial<JobSpec>) {
+      const steps = [{ run: "true" }, { run: "true", if: "${{ always() }}" }];
+      const jobs = { a: { "runs-on": "ci", steps, ...job } };
+      await plane.create(workflowRuns, { metadata: { name: "w", namespace }, spec: { jobs } });
+    },
+    /** Ends the Runs that are asked to terminate, as the scheduler would. */
+    async endedJob() {
+      await plane.until(async () => {
+        for (const run of (await client.of(runs).list({ namespace })).items) {
+          if (run.spec.termination === undefined || run.status?.phase === "Cancelled") continue;
+          await client.of(runs).update({ ...run, status: { phase: "Cancelled", reason: "Cancelled" } }, "status");
+        }
+        await plane.settle();
+        return hasEnded((await read())?.phase);
+      }, 60_000);
+      return (await read())?.jobs?.a;
+    },
+    reservations: async () =>
+      (await client.of(replicaSets).list({ namespace })).items.flatMap((set) => reservationOf(set) ?? []),
+  };
+}
+
+test.each<[string, Partial<JobSpec>, string]>([
+  ["its container is not allowed", { container: "debian" }, "does not allow the image debian"],
+  ["a service is not allowed", { services: { db: { image: "mysql" } } }, "does not allow the image mysql"],
+  ["a policy rejects the ReplicaSet", { container: "rejected" }, "unsigned images are denied"],
+])("a job fails with PodStartFailed, and leaves no Pod or workspace, if %s", async (_, job, message) => {
+  const { plane, submit, endedJob, reservations } = await start("unsigned images are denied");
+  await submit(job);
+  expect(await endedJob()).toMatchObject({ reason: "PodStartFailed", message: expect.stringContaining(message) });
+  await plane.elapse(1000);
+  expect((await plane.client.of(persistentWorkspaces).list({ namespace })).items).toEqual([]);
+  expect(await reservations()).toEqual([]);
+});
+
+test("a job waits without a busy loop, and reports why, if the quota for ReplicaSets is used up", async () => {
+  const { plane, submit, read, attempts } = await start("forbidden: exceeded quota: sets");
+  await submit({ container: "rejected" });
+  await plane.elapse(30_000);
+  expect(JSON.stringify((await read())?.conditions)).toContain("exceeded quota: sets");
+  expect((await read())?.jobs?.a?.phase).toBe("Running");
+  expect(attempts()).toBeLessThan(20);
+});
+
+test("an older Run that fits on no Pod does not keep a job from the only Pod", async () => {
+  const { plane, submit, reservations } = await start();
+  await plane.create(runs, {
+    metadata: { name: "large", namespace },
+    spec: { runtime: "ci", source: { inline: "x" }, isolation: "Pod", resources: { requests: { runs: 1000 } } },
+  });
+  await plane.elapse(2000);
+  await submit({});
+  await plane.elapse(2000);
+  expect(await reservations()).toHaveLength(1);
+});
+
+test.each([
+  [[6379], [6379], "the services a and b both use port 6379"],
+  [[6379], ["10843:80"], "the service b uses port 10843, which is reserved"],
+])("services with the ports %j and %j are rejected", async (first, second, message) => {
+  const { submit, endedJob } = await start();
+  await submit({ services: { a: { image: "redis", ports: first }, b: { image: "redis", ports: second } } });
+  expect(await endedJob()).toMatchObject({ reason: "ExpressionFailed", message: expect.stringContaining(message) });
+});

@@ -1,0 +1,52 @@
+/** Decides whether a job gets a dedicated Pod, and which containers that Pod has. */
+
+import type { WorkspacePod } from "#api/kinds/persistent-workspace.ts";
+import { podPorts } from "#api/pod-layout.ts";
+import { newJob } from "#machines/job/machine.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { memberOf } from "#workflows/values.ts";
+import type { JobService } from "../step/runner.ts";
+import { stepRunners } from "../step/runners.ts";
+import { jobStepList } from "../step/scope.ts";
+import { containerOf, isIsolatedOn, type JobContext } from "./context.ts";
+
+export type JobPod =
+  /** `pod` is undefined for a job on a shared Pod. */
+  { readonly ok: true; readonly pod?: WorkspacePod } | { readonly ok: false; readonly message: string };
+
+/** On a local cluster, an isolated job starts its services in the same way as any other job. */
+export function podOf(context: JobContext, runtime: string): JobPod {
+  if (!isIsolatedOn(context, runtime)) return { ok: true };
+  if (!context.seen.hasContainers) return { ok: true, pod: {} };
+  const image = containerOf(context)?.image;
+  const status = memberOf(context.jobs, context.job.id) ?? newJob();
+  const stepList = jobStepList(context, status);
+  try {
+    const services = stepList.plans.flatMap(
+      (step) => stepRunners[step.work.kind]?.services({ context, status, stepList, step }, step.work) ?? [],
+    );
+    checkServices(services);
+    const declared = services.map(({ container }) => container);
+    return { ok: true, pod: { ...(image && { image }), ...(declared.length > 0 && { services: declared }) } };
+  } catch (error) {
+    return { ok: false, message: errorMessage(error) };
+  }
+}
+
+/** The containers of a Pod share its host names and ports. */
+function checkServices(services: readonly JobService[]): void {
+  const owners = new Map<string, string>();
+  for (const { id, container, ports } of services) {
+    const reserved = Object.values(podPorts).find((port) => ports.includes(String(port)));
+    if (reserved !== undefined)
+      throw new Error(`the service ${id} uses port ${reserved}, which is reserved for kruntimes; choose another port`);
+    for (const key of new Set([`the host name ${container.name}`, ...ports.map((port) => `port ${port}`)])) {
+      const other = owners.get(key);
+      if (other !== undefined)
+        throw new Error(
+          `the services ${other} and ${id} both use ${key}, but the containers of a Pod share one network; change one of them`,
+        );
+      owners.set(key, id);
+    }
+  }
+}

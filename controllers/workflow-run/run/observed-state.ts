@@ -1,0 +1,74 @@
+import type { Batch } from "#api/kinds/batch.ts";
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { Run } from "#api/kinds/run.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { InputValue } from "#workflows/inputs.ts";
+import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
+import type { Inbox } from "../actions/inbox.ts";
+import type { Turns } from "../concurrency/groups.ts";
+
+/**
+ * The result of looking up a child by name: it belongs to this run, it has a different owner, or a live read confirmed
+ * that it does not exist.
+ */
+export type Found<T> =
+  | { readonly kind: "owned"; readonly object: T }
+  | { readonly kind: "foreign" }
+  | { readonly kind: "absent" };
+
+/** The source of the run's graph. */
+export type Source =
+  /** Inline jobs, or a snapshot of the Workflow. */
+  | {
+      readonly kind: "plan";
+      readonly compiled: Compiled<WorkflowPlan>;
+      /** The `inputs` context, with types and defaults applied. */
+      readonly inputs: Readonly<Record<string, InputValue>>;
+      readonly snapshotRef?: string;
+    }
+  /** The Workflow exists and compiles, but has no snapshot yet. */
+  | { readonly kind: "unfrozen"; readonly name: string }
+  | { readonly kind: "missing"; readonly workflow: string }
+  | { readonly kind: "collision"; readonly name: string }
+  /** It cannot be read at the moment. */
+  | { readonly kind: "unavailable"; readonly error: unknown }
+  /** The run has ended, so its graph is no longer needed. */
+  | { readonly kind: "over" };
+
+/** All inputs of one pass over a WorkflowRun. */
+export interface Seen {
+  readonly run: WorkflowRun;
+  readonly source: Source;
+  /** Child Runs by name. Includes the Runs of unfinished steps and all unfinished Runs. For a Retry, it includes every Run. */
+  readonly runs: ReadonlyMap<string, Found<Run>>;
+  /** Job workspaces by name, as for Runs. */
+  readonly workspaces: ReadonlyMap<string, Found<PersistentWorkspace>>;
+  /** Whether spec.shutdown and changes to spec.suspend are still honored. */
+  readonly honoursDeprecated: boolean;
+  /** The WorkflowActions to apply, and the recorded actions to forget. */
+  readonly inbox: Inbox;
+  /** The run that this run is a job of. */
+  readonly parent?: WorkflowRun;
+  /** The top-level run, if this run has a parent. */
+  readonly root?: WorkflowRun;
+  /** The name of the suspended ancestor. Nothing starts in this run until that ancestor is resumed. */
+  readonly heldBy?: string;
+  /** The events that are due for its concurrency group memberships. */
+  readonly turns?: Turns;
+  /** Returns the names of the descendant runs that are waiting for a separate Resume. */
+  waitingBelow(): readonly string[];
+  /** The WorkflowRuns of jobs that use Workflows, by name, as for Runs. */
+  readonly children: ReadonlyMap<string, Found<WorkflowRun>>;
+  /** The Batches of jobs with `batch`, by name, as for Runs. */
+  readonly batches?: ReadonlyMap<string, Found<Batch>>;
+  /** The other runs that belong to the current attempt of the same top-level run. */
+  relatives?(): readonly WorkflowRun[];
+  runtimeOf(name: string): Runtime | undefined;
+  /** Whether the cluster can run container images, which a local cluster cannot. */
+  readonly hasContainers?: boolean | undefined;
+  /** The API server's responses for rejected children, by name. */
+  readonly refused: ReadonlyMap<string, string>;
+  /** When this process first saw a child Run, by UID, milliseconds since the epoch. */
+  readonly sightings: ReadonlyMap<string, number>;
+}

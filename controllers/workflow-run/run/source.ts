@@ -1,0 +1,214 @@
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { Workflow, WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { snapshotName } from "#api/names.ts";
+import { actions, workflowRuns, workflows } from "#api/resources.ts";
+import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { recordEvent } from "#controllers/status-events.ts";
+import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
+import { inSlices } from "#kube/in-slices.ts";
+import type { Informer } from "#kube/informer.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import type { ResourceType } from "#kube/resource.ts";
+import { isAlreadyExists } from "#kube/transport.ts";
+import {
+  type Collected,
+  type CollectResult,
+  collectTemplates,
+  templatesIn,
+  templatesOf,
+  usedBy,
+} from "#workflows/collect-templates.ts";
+import { compilingWorkflow } from "#workflows/compile-workflow.ts";
+import { hasRunNumbers, withRootContext, withRunNumbers } from "#workflows/dialects.ts";
+import type { Templates, WorkflowPlan } from "#workflows/plan.ts";
+import { inputsOfRun } from "#workflows/run-inputs.ts";
+import { withStepLimit } from "#workflows/run-size.ts";
+import { runtimeLanguage } from "#workflows/script/language.ts";
+import { readSnapshot, type Snapshot, snapshotOf } from "#workflows/snapshot.ts";
+import { asSubmitted } from "#workflows/submitted.ts";
+import { maxLevels } from "#workflows/uses.ts";
+import { runValues } from "#workflows/values.ts";
+import { ownerOf } from "./family.ts";
+import type { Source } from "./observed-state.ts";
+import { assignRunNumber } from "./run-number.ts";
+
+/** Finds and caches the graphs of WorkflowRuns. */
+export interface Sources {
+  of(run: WorkflowRun): Promise<Source>;
+  /** Snapshots the templates that the run refers to. If another owner's object has that name, the next pass finds it. */
+  freeze(run: WorkflowRun, name: string): Promise<void>;
+  /** Compiles a top-level run that has left the cluster. Returns undefined if its definition is missing or no longer valid. */
+  archivedPlan(run: WorkflowRun, snapshot: ControllerRevision | undefined): Promise<WorkflowPlan | undefined>;
+  forget(uid: string): void;
+}
+
+/** Caches a compiled graph for as long as its run is known, because the spec and its snapshot never change. */
+export function createSources(deps: ControllerDeps, informers: Informers): Sources {
+  const { client } = deps;
+  const revisions = client.of(controllerRevisions);
+  const compiled = new Map<string, PlanSource>();
+
+  async function find(run: WorkflowRun): Promise<Source> {
+    const { jobs, workflowRef } = run.spec;
+    if (jobs !== undefined && usesNothing(jobs)) return compile(run, { jobs }, templatesIn(nothing));
+    const wanted = workflowRef?.name ?? "";
+    const root = await rootOf(run);
+    if (root === undefined) return { kind: "missing", workflow: wanted };
+    const name = snapshotName(root.metadata.name, root.metadata.uid);
+    const revision = await orNothing(revisions.get({ name, namespace: root.metadata.namespace }));
+    if (revision !== undefined) return frozen(run, root, revision);
+    // A child run never uses a live Workflow.
+    if (root !== run) return { kind: "missing", workflow: wanted };
+
+    const { spec, used } = await gather(run);
+    if (spec === undefined) return { kind: "missing", workflow: wanted };
+    if (!used.ok) return { kind: "plan", compiled: used, inputs: {} };
+    const plan = await compile(run, spec, templatesOf(used));
+    // A Workflow that does not compile needs no snapshot, because its errors are the result.
+    return plan.compiled.ok ? { kind: "unfrozen", name } : plan;
+  }
+
+  async function frozen(run: WorkflowRun, root: WorkflowRun, revision: ControllerRevision): Promise<Source> {
+    const { name } = revision.metadata;
+    const read = readSnapshot(revision, root);
+    if (!read.ok) return { kind: "collision", name };
+    const spec = specOf(run, root, read.snapshot);
+    if (spec === undefined) return { kind: "missing", workflow: run.spec.workflowRef?.name ?? "" };
+    return { ...(await compile(run, spec, templatesIn(read.snapshot))), snapshotRef: name };
+  }
+
+  async function compile(run: WorkflowRun, spec: Spec, templates: Templates): Promise<PlanSource> {
+    const work = compilingWorkflow(spec, {
+      path: "spec",
+      templates,
+      languageOf: (name) => {
+        // A later change to a Runtime fails only the affected steps, when their Runs are built.
+        if (run.status?.startTime !== undefined) return undefined;
+        const runtime = informers.runtimes.get(`${run.metadata.namespace}/${name}`);
+        return runtime && runtimeLanguage(runtime.spec);
+      },
+    });
+    const result = await inSlices(work, deps.clock);
+    if (!result.ok) return { kind: "plan", compiled: result, inputs: {} };
+    const source = withInputs({ kind: "plan", compiled: result, inputs: {} }, run);
+    if ((run.status?.phase ?? "Pending") !== "Pending") return source;
+    const values = { ...runValues(run, source.inputs) };
+    return { ...source, compiled: withStepLimit(source.compiled, "spec.inputs", values) };
+  }
+
+  /** Collects the current version of the Workflow that a root run executes, and of everything that it uses. */
+  async function gather(run: WorkflowRun): Promise<{ workflow?: Workflow; spec?: Spec; used: CollectResult }> {
+    const { namespace } = run.metadata;
+    // A cache can still have the previous version of a template that was applied just before the run was created.
+    const finder = {
+      workflow: async (name: string) =>
+        asSubmitted(run, await orNothing(client.of(workflows).get({ name, namespace }))),
+      action: (name: string) => orNothing(client.of(actions).get({ name, namespace })),
+    };
+    const { jobs, workflowRef } = run.spec;
+    const workflow = workflowRef && (await finder.workflow(workflowRef.name));
+    const spec = jobs === undefined ? workflow?.spec : { jobs };
+    if (spec === undefined) return { used: { ok: true, ...nothing } };
+    const used = await collectTemplates(spec.jobs, finder, "spec.jobs");
+    return { ...(workflow === undefined ? {} : { workflow }), spec, used };
+  }
+
+  /** Returns the root run that this run descends from, or undefined if an ancestor was deleted. */
+  async function rootOf(run: WorkflowRun): Promise<WorkflowRun | undefined> {
+    let root = run;
+    for (let level = 0; level < maxLevels; level++) {
+      const owner = ownerOf(root);
+      if (owner === undefined) return root;
+      const parent = await lookUp(informers.workflowRuns, workflowRuns, run.metadata.namespace, owner.name);
+      if (parent?.metadata.uid !== owner.uid) return undefined;
+      root = parent;
+    }
+    return undefined;
+  }
+
+  /** Reads from the cache, and falls back to the API server. */
+  async function lookUp<T extends KubeObject>(
+    informer: Informer<T>,
+    resource: ResourceType<T>,
+    namespace: string | undefined,
+    name: string,
+  ): Promise<T | undefined> {
+    return informer.get(`${namespace}/${name}`) ?? orNothing(client.of(resource).get({ name, namespace }));
+  }
+
+  return {
+    async of(run) {
+      if (run.status?.jobDetails !== undefined) {
+        const message =
+          "a ControllerRevision in status.jobDetails.pages was deleted or replaced, so the run cannot continue or be retried; delete it, and start a new run";
+        recordEvent(deps.recorder, workflowRuns, run, { type: "Warning", reason: "JobDetailsLost", message });
+        return { kind: "unavailable", error: new Error(message) };
+      }
+      const uid = run.metadata.uid;
+      const known = compiled.get(uid);
+      // A Retry may have changed its inputs since then.
+      if (known !== undefined) return withInputs(known, run);
+      const source = await find(run).catch((error: unknown): Source => ({ kind: "unavailable", error }));
+      // Any other result may change in the next pass.
+      if (source.kind === "plan" && source.compiled.ok) compiled.set(uid, source);
+      return source;
+    },
+    async freeze(run, name) {
+      const { workflow, spec, used } = await gather(run);
+      if (spec === undefined || !used.ok) return;
+      const isNumbered = [spec, ...used.workflows.map((each) => each.spec)].some(hasRunNumbers);
+      const number = isNumbered && workflow !== undefined ? await assignRunNumber(client, workflow, run) : 1;
+      const numbered = (each: Workflow): Workflow => ({
+        ...each,
+        spec: withRunNumbers(each.spec, run.metadata.uid, number),
+      });
+      const called = used.workflows.map(numbered);
+      const revision = snapshotOf(run, workflow && numbered(workflow), { ...used, workflows: called });
+      if (revision.metadata.name !== name) throw new Error(`expected a snapshot named ${name}`);
+      try {
+        await revisions.create(revision);
+      } catch (error) {
+        if (!isAlreadyExists(error)) throw error;
+      }
+    },
+    async archivedPlan(run, snapshot) {
+      const { jobs } = run.spec;
+      const source = await (snapshot
+        ? frozen(run, run, snapshot)
+        : jobs && compile(run, { jobs }, templatesIn(nothing)));
+      return source?.kind === "plan" && source.compiled.ok ? source.compiled.plan : undefined;
+    },
+    forget(uid) {
+      compiled.delete(uid);
+    },
+  };
+}
+
+type Spec = Pick<WorkflowSpec, "jobs">;
+type PlanSource = Source & { readonly kind: "plan" };
+
+/** Returns the graph with the run's current `inputs` context. Invalid inputs become its errors. */
+function withInputs(source: PlanSource, run: WorkflowRun): PlanSource {
+  const { compiled } = source;
+  if (!compiled.ok) return source;
+  const inputs = inputsOfRun(compiled.plan.inputs, run);
+  return inputs.ok ? { ...source, inputs: inputs.values } : { ...source, compiled: inputs, inputs: {} };
+}
+
+const nothing = { workflows: [], actions: [] } satisfies Collected;
+
+function usesNothing(jobs: Readonly<Record<string, JobSpec>>): boolean {
+  const { workflows: flows, actions: steps } = usedBy(jobs);
+  return flows.length + steps.length === 0;
+}
+
+/** Returns the jobs that a run executes, according to the root run's snapshot. */
+function specOf(run: WorkflowRun, root: WorkflowRun, snapshot: Snapshot): Spec | undefined {
+  const { jobs, workflowRef } = run.spec;
+  if (jobs !== undefined) return { jobs };
+  if (run === root) return snapshot.workflow?.spec;
+  const called = snapshot.workflows.find(({ name }) => name === workflowRef?.name)?.spec;
+  return called && withRootContext(called, root);
+}

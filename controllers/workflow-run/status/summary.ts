@@ -1,0 +1,61 @@
+/** Builds the `status.jobs` of a large run, for the readers that do not load its pages. */
+import type { JobStatuses } from "#api/job-changes.ts";
+import { type JobStatus, maxListedJobs } from "#api/kinds/workflow-run.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { runUidOf } from "#stores/location.ts";
+import { withoutUndefined } from "#util/json.ts";
+import { clip } from "#util/text.ts";
+import { bytesOf, shortMessage } from "./budget.ts";
+
+/** The number of instances that are listed because they failed, wait at a gate, or call a Workflow, respectively. */
+const maxExamples = 16;
+
+const gatesOf = ({ phase, steps = [] }: JobStatus) =>
+  phase === "Suspended" ? steps.filter((step) => step.phase === "Suspended" && step.reason === "WaitsForResume") : [];
+
+function summaryOf(job: JobStatus): JobStatus {
+  const { phase, reason, instances, continued, workflowRunName } = job;
+  const steps = gatesOf(job).map((gate) => ({
+    ...gate,
+    ...(gate.message !== undefined && { message: clip(gate.message, 2 * shortMessage) }),
+  }));
+  return {
+    phase,
+    ...withoutUndefined({ reason, instances, continued, workflowRunName }),
+    ...(steps.length > 0 && { steps }),
+  };
+}
+
+export function summarizeJobs(jobs: JobStatuses): JobStatuses {
+  const all = Object.entries(jobs);
+  const examples = (matches: (job: JobStatus) => boolean) =>
+    all.filter(([, job]) => matches(job)).slice(0, maxExamples);
+  const listed = [
+    ...all.filter(([, { matrix }]) => matrix === undefined),
+    ...examples(({ phase }) => phase === "Failed"),
+    ...examples((job) => gatesOf(job).length > 0),
+    ...examples(({ phase, workflowRunName }) => workflowRunName !== undefined && !hasEnded(phase)),
+  ];
+  return Object.fromEntries(listed.map(([id, job]) => [id, summaryOf(job)]));
+}
+
+/**
+ * Adds as many artifacts as fit, because earlier agents serve and keep only the artifacts in `status.jobs` or of an existing Run.
+ * One reference makes the sweep keep all artifacts of its step, so the first artifact of each step takes precedence.
+ */
+export function withArtifacts(summary: JobStatuses, jobs: JobStatuses, freeBytes: number): JobStatuses {
+  const all = Object.entries(jobs).flatMap(([id, job]) =>
+    Object.entries(job.artifacts ?? {}).map(([name, ref]) => ({ id, job, name, ref })),
+  );
+  const bySteps = [...Map.groupBy(all, ({ ref }) => runUidOf(ref)).values()];
+  const listed = new Map(Object.entries(summary));
+  let free = freeBytes;
+  for (const { id, job, name, ref } of new Set([...bySteps.flatMap((refs) => refs.slice(0, 1)), ...all])) {
+    if (!listed.has(id) && listed.size >= maxListedJobs) continue;
+    const entry = listed.get(id) ?? summaryOf(job);
+    free -= bytesOf([name, ref]) + (listed.has(id) ? 0 : bytesOf([id, entry, "artifacts"]));
+    if (free < 0) break;
+    listed.set(id, { ...entry, artifacts: { ...entry.artifacts, [name]: ref } });
+  }
+  return Object.fromEntries(listed);
+}

@@ -1,0 +1,63 @@
+import { pageName } from "#api/job-changes.ts";
+import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { withStatus } from "#api/status.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { controllerRevisions } from "#kube/builtin.ts";
+import { nextPage, pagesOf, withPages } from "#kube/job-details.ts";
+import type { Client } from "#kube/resource.ts";
+import { isAlreadyExists } from "#kube/transport.ts";
+import { isChildOf } from "#workflows/child-meta.ts";
+import type { WorkflowPlan } from "#workflows/plan.ts";
+import { snapshotOf } from "#workflows/snapshot.ts";
+import { bytesOf, maxStoredBytes } from "./budget.ts";
+import { needsPages, planPages } from "./pages.ts";
+import { summarizeJobs, withArtifacts } from "./summary.ts";
+
+export interface WriteOptions {
+  readonly plan?: WorkflowPlan | undefined;
+  /** Whether the namespace has an agent that cannot read pages. */
+  readonly hasEarlierAgents?: () => boolean;
+}
+
+/**
+ * Stores a complete status, and returns the complete run. New pages are created first, and take effect only with the status that
+ * names them, so a crash or a conflict leaves nothing but an unused page.
+ */
+export async function writeStatus(
+  client: Client,
+  run: WorkflowRun,
+  status: WorkflowRunStatus,
+  { plan, hasEarlierAgents }: WriteOptions = {},
+): Promise<WorkflowRun> {
+  const write = (stored: WorkflowRunStatus) => client.of(workflowRuns).update(withStatus(run, stored), "status");
+  const before = pagesOf(run.status);
+  const isSummary = status.jobDetails !== undefined;
+  if (isSummary || (before === undefined && !needsPages(run, status, plan))) return write(status);
+
+  const { jobs = {} } = status;
+  const { kept, added, recent } = planPages(before ?? [], jobs);
+  const pages = [...kept];
+  for (const changes of added) pages.push(nextPage(pages, await createPage(client, run, changes), changes));
+  const stored = { ...status, jobs: summarizeJobs(jobs), jobDetails: { pages: pages.map(({ name }) => name), recent } };
+  // A finished run is not written again, and a rollback can bring earlier agents back.
+  if (hasEnded(status.phase) || hasEarlierAgents?.())
+    stored.jobs = withArtifacts(stored.jobs, jobs, maxStoredBytes - bytesOf(stored));
+  return withPages(await write(stored), pages);
+}
+
+async function createPage(client: Client, run: WorkflowRun, changes: string): Promise<string> {
+  const revisions = client.of(controllerRevisions);
+  const name = pageName(run.metadata.uid, changes);
+  const owned = snapshotOf(run, undefined).metadata;
+  const metadata = { ...owned, name, labels: { ...owned.labels, [labels.component]: "workflow-jobs" } };
+  try {
+    await revisions.create({ metadata, revision: 1, data: { changes } });
+  } catch (error) {
+    if (!isAlreadyExists(error)) throw error;
+    const found = await revisions.get(metadata);
+    if (!isChildOf(found, run) || found.data?.changes !== changes) throw error;
+  }
+  return name;
+}

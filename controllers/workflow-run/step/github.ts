@@ -1,0 +1,152 @@
+/** The controller's side of the steps that the GitHub step runner executes. */
+
+import type { Run } from "#api/kinds/run.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { workflowSecrets } from "#api/labels.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
+import { scriptVariables } from "#workflows/env.ts";
+import { artifactsOf, stageArtifacts } from "#workflows/github/plan/artifacts.ts";
+import { builtInCall } from "#workflows/github/plan/built-in-request.ts";
+import { placementIn } from "#workflows/github/plan/dialect.ts";
+import { type GithubStepInput, githubCall, githubTitle, type RunnerCall } from "#workflows/github/plan/request.ts";
+import { limitWarnings, readResult } from "#workflows/github/plan/result.ts";
+import type { GithubValues } from "#workflows/github/plan/run-values.ts";
+import { type RunnerInputs, runnerSpec } from "#workflows/github/plan/runner-run.ts";
+import { githubToken, secretsIn, secretVariable } from "#workflows/github/plan/secrets.ts";
+import { serviceContainers, withServicesInPod } from "#workflows/github/plan/service-containers.ts";
+import type { BuiltInWork, GithubWork } from "#workflows/plan.ts";
+import { headOf, isIsolatedOn, type JobContext, ownWorkspace, runtimeNameOf } from "../job/context.ts";
+import type { BuiltSpec, JobService, RunnerStep, StepReport, StepRunner } from "./runner.ts";
+import { ownValues, resultSoFar, stepEnv } from "./scope.ts";
+
+export const githubRunner: StepRunner = {
+  runSpec: runnerRunSpec,
+  services: servicesOf,
+  report: reportOf,
+  title: titleOf,
+};
+
+const githubRunOf = ({ values }: JobContext) => (values as Partial<GithubValues>).githubRun;
+
+function runnerRunSpec(input: RunnerStep, work: GithubWork | BuiltInWork, runtimeName: string): BuiltSpec {
+  const { context, status, step } = input;
+  const runtime = context.seen.runtimeOf(runtimeName);
+  if (runtime === undefined)
+    return { ok: false, reason: "RuntimeNotFound", message: `there is no Runtime "${runtimeName}"` };
+  try {
+    const { call: plain, ...inputs } = inputsOf(input, work, hasSecrets(runtime));
+    const call =
+      startsServices(context, work) && hasServiceContainers(context, runtimeName) ? withServicesInPod(plain) : plain;
+    const owner = { name: runtimeName, spec: runtime.spec };
+    const artifacts =
+      call.downloads && stageArtifacts(availableArtifacts(context, status), call.downloads.query, owner);
+    return artifacts?.ok === false ? artifacts : { ok: true, spec: runnerSpec(call, { ...inputs, artifacts }) };
+  } catch (error) {
+    return { ok: false, reason: "ExpressionFailed", message: `step "${step.name}": ${errorMessage(error)}` };
+  }
+}
+
+const inputsOf = (input: RunnerStep, work: GithubWork | BuiltInWork, withSecrets: boolean) =>
+  work.kind === "github" ? githubInputs(input, work, withSecrets) : builtInInputs(input, work);
+
+const startsServices = ({ job }: JobContext, work: GithubWork | BuiltInWork): boolean =>
+  work.kind === "github"
+    ? work.step.phase === "setup" && job.github?.services !== undefined
+    : work.task.phase === "setup";
+
+/** The first Run of a job is built in the same pass as its workspace. */
+function hasServiceContainers(context: JobContext, runtimeName: string): boolean {
+  const workspace = ownWorkspace(context);
+  if (workspace !== undefined) return workspace.spec.pod?.services !== undefined;
+  return context.seen.hasContainers === true && isIsolatedOn(context, runtimeName);
+}
+
+function servicesOf(input: RunnerStep, work: GithubWork | BuiltInWork): readonly JobService[] {
+  if (!startsServices(input.context, work)) return [];
+  // A service cannot show a warning about an empty secret, so it keeps its reference, and the Runtime must list the Secret.
+  const { call, env } = inputsOf(input, work, true);
+  return serviceContainers(call.request, env);
+}
+
+const hasSecrets = ({ spec }: Runtime): boolean => spec.secrets?.includes(workflowSecrets) === true;
+
+/** As on GitHub, a secret that does not exist is empty. */
+function githubInputs(input: RunnerStep, work: GithubWork, withSecrets: boolean): RunnerInputs & { call: RunnerCall } {
+  const step = stepInput(input, work);
+  const call = githubCall(step);
+  const variables = Object.entries(step.run.settings.runner ?? {}).map(([name, value]) => ({ name, value }));
+  const secrets = withSecrets ? call.secretKeys.map((key) => secretVariable(key, true)) : [];
+  return { call, env: [...variables, ...secrets] };
+}
+
+/** A title is only for display, so an invalid expression is left for the step to report. */
+function titleOf(input: RunnerStep, work: GithubWork | BuiltInWork): string | undefined {
+  return work.kind === "github" ? tryOrUndefined(() => githubTitle(stepInput(input, work))) : undefined;
+}
+
+function stepInput({ context, status }: RunnerStep, { step }: GithubWork): GithubStepInput {
+  const { job, instance } = context;
+  const run = githubRunOf(context);
+  if (run === undefined) throw new Error("the step is not part of a GitHub workflow");
+  return {
+    job,
+    jobId: instance?.job ?? job.id,
+    step,
+    run,
+    contexts: headOf(context),
+    statuses: status.steps ?? [],
+    jobStatus: resultSoFar(status),
+  };
+}
+
+/** The Run of a built-in action has the same variables as the Run of a script. */
+function builtInInputs({ status, stepList, step }: RunnerStep, work: BuiltInWork): RunnerInputs & { call: RunnerCall } {
+  const { values } = succeeded(ownValues(stepList, step));
+  const { env } = succeeded(stepEnv(stepList, step));
+  const { variables } = succeeded(scriptVariables({ text: "", variables: [] }, values, env));
+  const call = builtInCall(work, values, resultSoFar(status));
+  return {
+    call,
+    env: [...variables, ...call.secretKeys.map((key) => secretVariable(key, false))],
+    ownEnv: [...step.env.keys()],
+  };
+}
+
+function succeeded<T extends { readonly ok: true }>(result: T | { readonly ok: false; readonly message: string }): T {
+  if (!result.ok) throw new Error(result.message);
+  return result;
+}
+
+/** As on GitHub, a step can download every artifact of the run, including those of calling and called workflows. */
+function availableArtifacts({ seen, job, jobs }: JobContext, status: JobStatus) {
+  const others = (seen.relatives?.() ?? []).flatMap((run) => Object.values(run.status?.jobs ?? {}));
+  return artifactsOf([...others, ...Object.values({ ...jobs, [job.id]: status })]);
+}
+
+function reportOf(context: JobContext, work: GithubWork | BuiltInWork, run: Run): StepReport {
+  const result = readResult(run.status?.outputs);
+  const own = result.skipped || work.kind !== "github" ? [] : controllerWarnings(context, work);
+  return { ...result, warnings: limitWarnings([...own, ...(result.warnings ?? [])]) };
+}
+
+function controllerWarnings(context: JobContext, { step }: GithubWork): readonly string[] {
+  const { plan, job, seen } = context;
+  const settings = githubRunOf(context)?.settings ?? {};
+  const name = runtimeNameOf(context);
+  const runtime = name.ok ? seen.runtimeOf(name.value) : undefined;
+  const named =
+    step.phase === "setup" ? [plan.github?.workflow.env, job.github?.env] : step.phase === "main" && step.form.step;
+  // krt warns about missing secrets before a local run starts. Many workflows name the token without needing it.
+  const isUnlisted = runtime !== undefined && !hasSecrets(runtime) && settings.machine === undefined;
+  const empty = isUnlisted ? secretsIn(named).filter((secret) => secret !== githubToken) : [];
+  const placement = step.phase === "setup" ? placementIn(job, settings, headOf(context)) : undefined;
+  return [
+    ...(placement?.ok ? placement.warnings : []),
+    ...empty.map(
+      (secret) =>
+        `secrets.${secret} is empty, because Runtime "${runtime?.metadata.name}" does not list Secret ${workflowSecrets} in spec.secrets`,
+    ),
+  ];
+}

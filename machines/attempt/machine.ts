@@ -1,0 +1,413 @@
+import { emit, type SnapshotFrom, setup } from "xstate";
+import type { RunStatus } from "#api/kinds/run.ts";
+import { limitReasons } from "#api/limits.ts";
+import { parseTime } from "#util/time.ts";
+import { flatten } from "../lib/flatten.ts";
+import type { TransitionMeta } from "../lib/meta.ts";
+import { remember } from "../lib/write.ts";
+import * as moves from "./context.ts";
+import type { AttemptEffect, AttemptEvent } from "./events.ts";
+import { noOutcome, wasInterrupted } from "./outcome.ts";
+
+export type { AttemptEffect, AttemptEvent };
+
+const base = setup({
+  types: {
+    context: {} as moves.AttemptContext,
+    events: {} as AttemptEvent,
+    emitted: {} as AttemptEffect,
+    tags: {} as "terminal",
+    transitionMeta: {} as TransitionMeta,
+  },
+  actions: {
+    claim: emit({ type: "claim" }),
+    prepare: emit({ type: "prepare" }),
+    stage: emit({ type: "stage" }),
+    start: emit({ type: "start" }),
+    collect: emit({ type: "collect" }),
+    upload: emit({ type: "upload" }),
+    kill: emit({ type: "kill" }),
+    report: emit(({ context }) => ({ type: "report" as const, outcome: context.outcome ?? noOutcome })),
+    cleanup: emit({ type: "cleanup" }),
+    forget: emit({ type: "forget" }),
+  },
+  guards: {
+    /** The executor knows the execution. */
+    isKnown: (_, { execution }: { execution: string }) => execution === "Known",
+    /** The execution is known not to have started. */
+    neverStarted: (_, { execution }: { execution: string }) => execution === "NeverStarted",
+    /** The program's exit code is 0. */
+    exitedWithZero: (_, { exitCode }: { exitCode: number }) => exitCode === 0,
+    /** The program wrote at least one artifact. */
+    hasArtifacts: (_, { artifacts }: { artifacts: number }) => artifacts > 0,
+    /** The outcome to report is that the program was killed while it was running. */
+    wasInterrupted: ({ context }) => wasInterrupted(context.outcome),
+    /** There is an outcome to report. */
+    hasOutcome: ({ context }) => context.outcome !== undefined,
+  },
+});
+
+const chart = base.createStateConfig({
+  states: {
+    Assigned: {
+      description: "The Run is assigned to this Pod, and this agent process has not acted on it yet.",
+      on: {
+        ADMIT: {
+          target: "Claiming",
+          actions: "claim",
+          description: "The Pod has capacity for the Run.",
+          meta: { writer: "agent" },
+        },
+        REFUSE: {
+          target: "Reporting",
+          actions: [remember(moves.handBack), "report"],
+          description: "The Pod is full or is not accepting new work, so the agent returns the Run to the scheduler.",
+          meta: { writer: "agent", reason: "HandedBack" },
+        },
+        CANCEL: {
+          target: "Reporting",
+          actions: [remember(moves.cancel), "report"],
+          description: "Termination was requested before the agent claimed the Run.",
+          meta: { writer: "agent", reason: "Cancelled" },
+        },
+        RESUME: [
+          {
+            guard: { type: "isKnown", params: ({ event }) => event },
+            target: "Executing",
+            description:
+              "The agent restarted, and the executor still has a record of the attempt, which is either running or finished.",
+            meta: { writer: "agent" },
+          },
+          {
+            guard: { type: "neverStarted", params: ({ event }) => event },
+            target: "Preparing",
+            actions: "prepare",
+            description:
+              "The agent restarted after it claimed the Run, but before it asked the executor to start the program.",
+            meta: { writer: "agent" },
+          },
+          {
+            target: "Killing",
+            actions: [remember(moves.lose), "kill"],
+            description: "Both the agent and the executor restarted, so the outcome of the program is unknown.",
+            meta: { writer: "agent", reason: "AttemptLost" },
+          },
+        ],
+        FENCED: {
+          target: "Done",
+          description: "The Run is no longer assigned to this Pod. The agent had not started any work on it.",
+          meta: { writer: "agent" },
+        },
+      },
+    },
+    Claiming: {
+      description: "The agent is writing its claim to the Run's status. Other events wait until the write completes.",
+      on: {
+        CLAIMED: {
+          target: "Preparing",
+          actions: "prepare",
+          description: "The claim is stored in the Run's status, which begins the attempt.",
+          meta: { writer: "agent" },
+        },
+        FENCED: {
+          target: "Done",
+          description: "The claim failed because the Run was unassigned, reassigned or deleted.",
+          meta: { writer: "agent" },
+        },
+      },
+    },
+    active: {
+      description: "The attempt is active, from the claim until the last artifact is uploaded.",
+      states: {
+        withTimeout: {
+          description:
+            "The Run's timeout applies from the claim until the program exits. Later operations have separate time limits.",
+          states: {
+            Preparing: {
+              description: "The agent is creating directories and fetching the source.",
+              on: {
+                PREPARED: {
+                  target: "Staging",
+                  actions: "stage",
+                  description: "The directories and the source are ready.",
+                  meta: { writer: "agent" },
+                },
+                FAILED: {
+                  target: "Reporting",
+                  actions: [remember(moves.fail), "report"],
+                  description: "The source, the workspace or a Secret is unavailable.",
+                  meta: {
+                    writer: "agent",
+                    reason: ["SourceFailed", "SecretNotAvailable", "WorkspaceLost", "StartFailed"],
+                  },
+                },
+              },
+            },
+            Staging: {
+              description: "The agent is downloading the artifact inputs, and the snapshot of a session.",
+              on: {
+                STAGED: {
+                  target: "Starting",
+                  actions: "start",
+                  description: "The artifact inputs are ready.",
+                  meta: { writer: "agent" },
+                },
+                FAILED: {
+                  target: "Reporting",
+                  actions: [remember(moves.fail), "report"],
+                  description:
+                    "An artifact input or snapshot is missing, invalid or unsafe, or the artifact store is unavailable.",
+                  meta: { writer: "agent", reason: ["ArtifactInputFailed", "ArtifactStoreUnavailable"] },
+                },
+              },
+            },
+            withExecutor: {
+              description:
+                "The program is running or may have started. Its processes are stopped before any result is reported.",
+              states: {
+                Starting: {
+                  description: "The agent is asking the executor to start the program.",
+                  on: {
+                    STARTED: {
+                      target: "Executing",
+                      description: "The program has started.",
+                      meta: { writer: "agent" },
+                    },
+                  },
+                },
+                Executing: {
+                  description: "The program is running.",
+                  on: {
+                    SAVED: {
+                      target: "Killing",
+                      actions: [remember(moves.pause), "kill"],
+                      description:
+                        "The session's files are saved. The agent stops the remaining processes before it reports the pause, so a session never runs on two Pods.",
+                      meta: { writer: "agent" },
+                    },
+                    EXIT: [
+                      {
+                        guard: { type: "exitedWithZero", params: ({ event }) => event },
+                        target: "Collecting",
+                        actions: "collect",
+                        description: "The program exited with code 0. The agent collects its results.",
+                        meta: { writer: "agent" },
+                      },
+                      {
+                        target: "Salvaging",
+                        actions: [remember(moves.exitBadly), "collect"],
+                        description:
+                          "The program exited with a non-zero code, so the attempt has failed. The agent reads any outputs that the program wrote.",
+                        meta: { writer: "agent", reason: ["ExitNonZero", "OutOfMemory"] },
+                      },
+                    ],
+                  },
+                },
+              },
+              on: {
+                FAILED: {
+                  target: "Killing",
+                  actions: [remember(moves.fail), "kill"],
+                  description:
+                    "The program did not start or exceeded a limit, the executor lost track of it, or a chunk could not store its results. The agent first stops any remaining processes.",
+                  meta: {
+                    writer: "agent",
+                    reason: [
+                      "StartFailed",
+                      "InstallFailed",
+                      "AttemptLost",
+                      "OutOfMemory",
+                      "PodOutOfMemory",
+                      ...limitReasons,
+                      "ArtifactStoreUnavailable",
+                    ],
+                  },
+                },
+              },
+            },
+          },
+          on: {
+            TIMEOUT: {
+              target: "Killing",
+              actions: [remember(moves.timeOut), "kill"],
+              description: "The attempt exceeded spec.timeout. The agent first stops any work in progress.",
+              meta: { writer: "agent", reason: "Timeout" },
+            },
+          },
+        },
+        Collecting: {
+          description: "The program succeeded. The agent is reading its outputs and listing its artifacts.",
+          on: {
+            COLLECTED: [
+              {
+                guard: { type: "hasArtifacts", params: ({ event }) => event },
+                target: "Uploading",
+                actions: [remember(moves.keepOutputs), "upload"],
+                description: "There are artifacts to store.",
+                meta: { writer: "agent" },
+              },
+              {
+                target: "Reporting",
+                actions: [remember(moves.succeed), "report"],
+                description: "There are no artifacts to store.",
+                meta: { writer: "agent" },
+              },
+            ],
+            FAILED: {
+              target: "Reporting",
+              actions: [remember(moves.failToCollect), "report"],
+              description: "The outputs or artifacts are invalid or exceed a limit.",
+              meta: { writer: "agent", reason: ["OutputsInvalid", "OutputsTooLarge", "ArtifactInvalid"] },
+            },
+          },
+        },
+        Uploading: {
+          description: "The agent is uploading the artifacts.",
+          on: {
+            UPLOADED: {
+              target: "Reporting",
+              actions: [remember(moves.succeedWithArtifacts), "report"],
+              description: "All artifacts are stored.",
+              meta: { writer: "agent" },
+            },
+            FAILED: {
+              target: "Reporting",
+              actions: [remember(moves.failToUpload), "report"],
+              description: "An artifact is invalid or exceeds a limit, or the artifact store did not respond in time.",
+              meta: { writer: "agent", reason: ["ArtifactInvalid", "ArtifactStoreUnavailable"] },
+            },
+          },
+        },
+      },
+      on: {
+        CANCEL: {
+          target: "Killing",
+          actions: [remember(moves.cancel), "kill"],
+          description: "Termination was requested. The agent first stops any work in progress.",
+          meta: { writer: "agent", reason: "Cancelled" },
+        },
+        FENCED: {
+          target: "Killing",
+          actions: [remember(moves.clearOutcome), "kill"],
+          description:
+            "The Run is no longer assigned to this Pod. The agent stops any work in progress and does not report a result.",
+          meta: { writer: "agent" },
+        },
+      },
+    },
+    Killing: {
+      description: "The agent is aborting the current operation and stopping every process of the attempt.",
+      on: {
+        GONE: [
+          {
+            guard: "wasInterrupted",
+            target: "Salvaging",
+            actions: "collect",
+            description:
+              "All processes of the cancelled or timed-out program have exited. The agent reads any outputs that the program wrote.",
+            meta: { writer: "agent" },
+          },
+          {
+            guard: "hasOutcome",
+            target: "Reporting",
+            actions: "report",
+            description: "All processes have exited, so the agent can report the outcome.",
+            meta: { writer: "agent" },
+          },
+          {
+            target: "Done",
+            actions: ["cleanup", "forget"],
+            description:
+              "All processes have exited. The agent does not report an outcome, because the Run is no longer assigned to this Pod.",
+            meta: { writer: "agent" },
+          },
+        ],
+        FENCED: {
+          guard: "hasOutcome",
+          actions: remember(moves.clearOutcome),
+          description: "The Run is no longer assigned to this Pod, so the agent will not report an outcome.",
+          meta: { writer: "agent" },
+        },
+      },
+    },
+    Salvaging: {
+      description:
+        "The attempt did not succeed, and its processes have exited. The agent is reading its outputs. Artifacts are stored only for successful attempts.",
+      on: {
+        COLLECTED: {
+          target: "Reporting",
+          actions: [remember(moves.salvage), "report"],
+          description: "The agent has read the outputs.",
+          meta: { writer: "agent" },
+        },
+        FAILED: {
+          target: "Reporting",
+          actions: [remember(moves.failToSalvage), "report"],
+          description:
+            "The outputs are invalid or exceed a limit. The status message mentions the problem, but the Run keeps its original failure reason.",
+          meta: { writer: "agent" },
+        },
+        FENCED: {
+          target: "Done",
+          actions: ["cleanup", "forget"],
+          description: "Another component has already recorded the outcome of the Run, or the Run was deleted.",
+          meta: { writer: "agent" },
+        },
+      },
+    },
+    Reporting: {
+      description: "The agent is writing the outcome to the Run's status. All processes of the attempt have exited.",
+      on: {
+        REPORTED: {
+          target: "Done",
+          actions: ["cleanup", "forget"],
+          description: "The outcome is stored. The attempt's files and the executor's record of it can be removed.",
+          meta: { writer: "agent" },
+        },
+        FENCED: {
+          target: "Done",
+          actions: ["cleanup", "forget"],
+          description: "Another component has already recorded the outcome of the Run, or the Run was deleted.",
+          meta: { writer: "agent" },
+        },
+      },
+    },
+    Done: { tags: ["terminal"], description: "The agent has finished with this attempt." },
+  },
+});
+
+/**
+ * One attempt of a Run on its Pod. The agent executes the effects and sends their results back, but makes no decisions. The
+ * statechart has no stored status. After a restart, {@link newAttempt} and RESUME recover its state.
+ */
+export const attemptMachine = base.createMachine({
+  id: "attempt",
+  description:
+    "One attempt of a Run, as tracked by the agent in its Pod. The agent reports the outcome only after all processes of the attempt have exited.",
+  context: {},
+  initial: "Assigned",
+  states: flatten(chart),
+});
+
+export type AttemptSnapshot = SnapshotFrom<typeof attemptMachine>;
+
+/** Returns the initial state of an attempt that this agent process has not seen yet. */
+export function newAttempt(): AttemptSnapshot {
+  return attemptMachine.resolveState({ value: "Assigned", context: {} });
+}
+
+/**
+ * Returns the first event for a Run that the agent owns after a restart, or none if the Run is only Scheduled.
+ * @param listed whether the executor's List includes (Run UID, attempt), either running or finished.
+ * @param executorBootTime milliseconds since the epoch. The agent and the executor share their Pod's clock.
+ */
+export function resumption(run: RunStatus, listed: boolean, executorBootTime: number): AttemptEvent | undefined {
+  const serves = run.phase === "Ready" || run.phase === "Finalizing";
+  if (run.phase !== "Running" && !serves) return undefined;
+  const claimed = parseTime(run.startTime);
+  const wasThere = claimed !== undefined && executorBootTime <= claimed;
+  // A session or function is intact as long as the executor has not restarted, whether or not a program is running.
+  if (serves ? wasThere : listed) return { type: "RESUME", execution: "Known" };
+  if (serves) return { type: "RESUME", execution: "Lost" };
+  return { type: "RESUME", execution: wasThere ? "NeverStarted" : "Lost" };
+}

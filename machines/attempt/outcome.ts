@@ -1,0 +1,82 @@
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { RunFailureReason } from "#api/reasons.ts";
+import type { Retry } from "#api/runs.ts";
+import type { RunEvent } from "../run/machine.ts";
+
+type Outputs = Record<string, string>;
+
+/** The outcome of an attempt. The agent converts it to the corresponding Run event. */
+export type AttemptOutcome =
+  | { kind: "Succeeded"; exitCode: number; outputs: Outputs; artifactRefs: ArtifactRef[] }
+  | { kind: "Failed"; reason: RunFailureReason; message: string; exitCode?: number; outputs?: Outputs }
+  | { kind: "Cancelled"; message: string; outputs?: Outputs }
+  | { kind: "Paused"; snapshot: ArtifactRef }
+  | { kind: "HandedBack"; message: string };
+
+/**
+ * The fallback if a report is due and no outcome was recorded. That is a bug in the statechart, and must never count as a
+ * success.
+ */
+export const noOutcome: AttemptOutcome = { kind: "Failed", reason: "AttemptLost", message: "the outcome is not known" };
+
+export const executorRestarted: AttemptOutcome = {
+  kind: "Failed",
+  reason: "AttemptLost",
+  message: "the executor restarted and lost track of the attempt",
+};
+
+type FailedOutcome = Extract<AttemptOutcome, { kind: "Failed" }>;
+
+export function failure({ reason, message }: { reason: RunFailureReason; message: string }): FailedOutcome {
+  return { kind: "Failed", reason, message };
+}
+
+export function exitOutcome(exit: { exitCode: number; message?: string; outOfMemory?: boolean }): FailedOutcome {
+  const { exitCode, message } = exit;
+  const reason = exit.outOfMemory ? "OutOfMemory" : "ExitNonZero";
+  const text = `exit code ${exitCode}`;
+  return { ...failure({ reason, message: message ? `${text}: ${message}` : text }), exitCode };
+}
+
+export function success(outputs: Outputs, artifactRefs: ArtifactRef[]): AttemptOutcome {
+  return { kind: "Succeeded", exitCode: 0, outputs, artifactRefs };
+}
+
+/** Whether the program was killed while it was running. The outputs that it wrote until then are kept. */
+export function wasInterrupted(outcome: AttemptOutcome | undefined): boolean {
+  return outcome?.kind === "Cancelled" || (outcome?.kind === "Failed" && outcome.reason === "Timeout");
+}
+
+/** Adds the outputs that the program wrote to an unsuccessful outcome. */
+export function withOutputs(outcome: AttemptOutcome | undefined, outputs: Outputs): AttemptOutcome | undefined {
+  return outcome?.kind === "Failed" || outcome?.kind === "Cancelled" ? { ...outcome, outputs } : outcome;
+}
+
+/** Handles an unsuccessful outcome whose outputs cannot be recorded. The original reason is kept. */
+export function withoutOutputs(outcome: AttemptOutcome | undefined, why: string): AttemptOutcome | undefined {
+  if (outcome?.kind !== "Failed" && outcome?.kind !== "Cancelled") return outcome;
+  const { outputs: _, ...rest } = outcome;
+  return { ...rest, message: `${outcome.message}; its outputs were not recorded: ${why}` };
+}
+
+/** Returns the Run event that reports an outcome. */
+export function outcomeEvent(outcome: AttemptOutcome, retry: Retry, now: number): RunEvent {
+  switch (outcome.kind) {
+    case "Succeeded": {
+      const { exitCode, outputs, artifactRefs } = outcome;
+      return { type: "SUCCEED", exitCode, outputs, artifactRefs, now };
+    }
+    case "Failed": {
+      const { kind: _, ...failed } = outcome;
+      return { type: "FAIL", ...failed, retry, now };
+    }
+    case "Cancelled": {
+      const { kind: _, ...cancelled } = outcome;
+      return { type: "CANCEL", ...cancelled, now };
+    }
+    case "Paused":
+      return { type: "PAUSE", snapshot: outcome.snapshot, now };
+    case "HandedBack":
+      return { type: "HAND_BACK", message: outcome.message, now };
+  }
+}

@@ -1,0 +1,203 @@
+import { setup } from "xstate";
+import { ConcurrencyStatus } from "#api/kinds/workflow-run.ts";
+import type { TransitionMeta } from "../lib/meta.ts";
+import { stored } from "../lib/persist.ts";
+import { clip } from "../lib/text.ts";
+import { write } from "../lib/write.ts";
+
+/** The rest of a concurrency group, as one member sees it. */
+export interface GroupFacts {
+  /** The groups of the jobs and runs that enclose this member. */
+  readonly enclosingGroups: readonly string[];
+  /** The name of the member whose turn it is, if that is another member. */
+  readonly first?: string | undefined;
+  /** The number of older members that are waiting. */
+  readonly waitingAhead: number;
+  /** The members that joined later, oldest first. */
+  readonly newer: readonly {
+    readonly name: string;
+    readonly cancelInProgress?: boolean | undefined;
+    readonly queue?: string | undefined;
+  }[];
+  /** Names the work of a previous member that has not ended, such as a Run of a deleted WorkflowRun. */
+  readonly leftover?: string | undefined;
+  /** The members that wait for each other, and the group that each waits for. Set only for the newest, which is listed first. */
+  readonly cycle?: readonly { readonly name: string; readonly group: string }[] | undefined;
+}
+
+/** The workflow-run controller sends every event. */
+export type ConcurrencyEvent =
+  /** The group's name or the queue setting has no valid value. */
+  | { type: "SETTINGS_INVALID"; message: string }
+  /** The other members of the group. */
+  | ({ type: "GROUP_SEEN" } & GroupFacts);
+
+/** The number of members that can wait in a group with `queue: max`, as on GitHub. */
+const maxQueued = 100;
+
+type Fields = Omit<ConcurrencyStatus, "phase">;
+
+const setMessage = (fields: Fields, { message }: { message: string }): Fields => ({
+  ...fields,
+  message: clip(message),
+});
+const proceed = ({ message: _, ...fields }: Fields): Fields => fields;
+
+/** Whether an enclosing job or run is in the same group, in which case each would wait for the other. */
+export const isDeadlocked = ({ group }: Fields, enclosingGroups: readonly string[]): boolean =>
+  enclosingGroups.includes(group);
+
+/** Returns the newest member that cancels this member, or takes its place as the only waiting member. */
+const successorIn = ({ first, newer }: GroupFacts) =>
+  newer.findLast(
+    ({ name, cancelInProgress, queue }) =>
+      cancelInProgress || (first !== undefined && name !== first && queue !== "max"),
+  );
+
+export const isReplaced = (group: GroupFacts): boolean => successorIn(group) !== undefined;
+
+const where = ({ group }: Pick<Fields, "group">) => `concurrency group "${group}"`;
+
+function wait(fields: Fields, { first, leftover }: GroupFacts): Fields {
+  const message =
+    first === undefined
+      ? `waiting for ${leftover} of the previous member of ${where(fields)} to end`
+      : `${first} is in progress in ${where(fields)}`;
+  return setMessage(fields, { message });
+}
+
+function breakCycle(fields: Fields, { cycle = [] }: GroupFacts): Fields {
+  const waits = cycle.map((one) => `${one.name} waits for ${where(one)}, which is held while`).join(" ");
+  const message = `deadlock: ${waits} ${cycle[0]?.name} waits; nest these groups in the same order in all workflows`;
+  return setMessage({ ...fields, reason: "ConcurrencyDeadlock" }, { message });
+}
+
+const overflow = (fields: Fields): Fields =>
+  setMessage(fields, {
+    message: `${maxQueued} runs and jobs are already waiting in ${where(fields)}, which is the limit`,
+  });
+
+function cancel(fields: Fields, group: GroupFacts): Fields {
+  if (!isDeadlocked(fields, group.enclosingGroups))
+    return setMessage(fields, { message: `superseded by ${successorIn(group)?.name} in ${where(fields)}` });
+  const message = `the enclosing job or WorkflowRun is also in ${where(fields)}, so they would wait for each other forever; use a different group`;
+  return setMessage({ ...fields, reason: "ConcurrencyDeadlock" }, { message });
+}
+
+/** The state of a WorkflowRun or a job in its concurrency group. */
+export const concurrencyMachine = setup({
+  types: {
+    context: {} as { status: Fields },
+    events: {} as ConcurrencyEvent,
+    tags: {} as "terminal",
+    transitionMeta: {} as TransitionMeta,
+  },
+  guards: {
+    /** An enclosing job or run is in the same group. */
+    parentIsInSameGroup: ({ context }, { enclosingGroups }: GroupFacts) =>
+      isDeadlocked(context.status, enclosingGroups),
+    /** The member specifies `queue: max` and has to wait, but the queue is at its limit. */
+    queueIsFull: ({ context }, { first, waitingAhead }: GroupFacts) =>
+      first !== undefined && context.status.queue === "max" && waitingAhead >= maxQueued,
+    /** A newer member specifies cancel-in-progress, or both members wait and the newer member does not specify `queue: max`. */
+    newerMemberReplacesIt: (_, group: GroupFacts) => isReplaced(group),
+    /** A newer member replaces this member, or an enclosing job or run turns out to be in the same group. */
+    replacedOrDeadlocked: ({ context }, group: GroupFacts) =>
+      isReplaced(group) || isDeadlocked(context.status, group.enclosingGroups),
+    /** Several members wait for each other's groups, and this member joined last. */
+    isNewestInCycle: (_, { cycle }: GroupFacts) => cycle !== undefined,
+    /** No other member is in progress or ahead of this member, and the work of previous members has ended. */
+    isFirstInGroup: (_, { first, leftover }: GroupFacts) => first === undefined && leftover === undefined,
+    /** The status does not name what the member is waiting for yet. */
+    waitMessageChanged: ({ context }, group: GroupFacts) =>
+      context.status.message !== wait(context.status, group).message,
+  },
+}).createMachine({
+  id: "concurrency",
+  description:
+    "In a concurrency group, at most one run or job is in progress. By default, at most one is pending. Each member leaves the group when it finishes.",
+  context: { status: { group: "", joinTime: "" } },
+  initial: "Pending",
+  states: {
+    Pending: {
+      description: "The run or job is ready to start and is waiting for its turn.",
+      on: {
+        SETTINGS_INVALID: {
+          target: "Cancelled",
+          actions: write(setMessage),
+          description: "The run or job cannot join a group, because its concurrency settings are invalid.",
+          meta: { writer: "controller" },
+        },
+        GROUP_SEEN: [
+          {
+            guard: { type: "parentIsInSameGroup", params: ({ event }) => event },
+            target: "Cancelled",
+            actions: write(cancel),
+            description: "The run or job would have to wait for its own parent.",
+            meta: { writer: "controller", reason: "ConcurrencyDeadlock" },
+          },
+          {
+            guard: { type: "queueIsFull", params: ({ event }) => event },
+            target: "Cancelled",
+            actions: write(overflow),
+            description: "Too many runs and jobs are already waiting.",
+            meta: { writer: "controller" },
+          },
+          {
+            guard: { type: "newerMemberReplacesIt", params: ({ event }) => event },
+            target: "Cancelled",
+            actions: write(cancel),
+            description: "The run or job was replaced by a newer one in the group.",
+            meta: { writer: "controller" },
+          },
+          {
+            guard: { type: "isNewestInCycle", params: ({ event }) => event },
+            target: "Cancelled",
+            actions: write(breakCycle),
+            description: "The run or job is cancelled to break a deadlock. The message names the cycle.",
+            meta: { writer: "controller", reason: "ConcurrencyDeadlock" },
+          },
+          {
+            guard: { type: "isFirstInGroup", params: ({ event }) => event },
+            target: "InProgress",
+            actions: write(proceed),
+            description: "No other run or job in the group is ahead of this one.",
+            meta: { writer: "controller" },
+          },
+          {
+            guard: { type: "waitMessageChanged", params: ({ event }) => event },
+            actions: write(wait),
+            description: "The status message shows what the run or job is waiting for.",
+            meta: { writer: "controller" },
+          },
+        ],
+      },
+    },
+    InProgress: {
+      description: "The run or job is in progress. Others in the group wait until it finishes.",
+      on: {
+        GROUP_SEEN: {
+          guard: { type: "replacedOrDeadlocked", params: ({ event }) => event },
+          target: "Cancelling",
+          actions: write(cancel),
+          description: "A newer run or job in the group specifies cancel-in-progress.",
+          meta: { writer: "controller" },
+        },
+      },
+    },
+    Cancelling: {
+      tags: ["terminal"],
+      description: "The run or job is being stopped. The next run or job in the group waits until cleanup is complete.",
+    },
+    Cancelled: { tags: ["terminal"], description: "The run or job is cancelled before it starts." },
+  },
+});
+
+/** Converts between the statechart's state and the stored status. */
+export const { restore: restoreConcurrency, toStatus: concurrencyStatus } = stored(
+  concurrencyMachine,
+  ConcurrencyStatus,
+);
+
+/** Returns the status of a member that has just joined its group. */
+export const newMembership = (fields: Fields): ConcurrencyStatus => ({ ...fields, phase: "Pending" });

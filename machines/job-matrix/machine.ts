@@ -1,0 +1,162 @@
+import { type SnapshotFrom, setup } from "xstate";
+import { type FormerInstance, JobStatus } from "#api/kinds/workflow-run.ts";
+import { parseTime } from "#util/time.ts";
+import { newJob } from "../job/machine.ts";
+import { awaitsNeeds, failsByIf, finished, type JobTurnEvent, needsGuards, skipsByIf } from "../job/start.ts";
+import * as moves from "../job/status.ts";
+import { flatten } from "../lib/flatten.ts";
+import type { TransitionMeta } from "../lib/meta.ts";
+import { stored } from "../lib/persist.ts";
+import { notSucceeded } from "../lib/text.ts";
+import { write } from "../lib/write.ts";
+import { cannotStartReasons } from "../step/status.ts";
+import { failsRun, isBad, sumOfJobs } from "../work/derive.ts";
+import { failsToStart } from "../work/start.ts";
+
+/** The reasons why a matrix job fails. The job takes its instance's reason if that is more specific than JobFailed. */
+export const instanceFailedReasons = ["JobFailed", "WorkspaceLost", ...cannotStartReasons] as const;
+export type InstanceFailedReason = (typeof instanceFailedReasons)[number];
+
+/** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
+export type JobMatrixEvent =
+  | JobTurnEvent
+  /** The matrix is known. `former` lists instances that are no longer in it. */
+  | { type: "MATRIX_RESOLVED"; instances: number; former?: FormerInstance[]; now: number }
+  /** The statuses of the instances. */
+  | ({ type: "INSTANCES_SEEN" } & Instances);
+
+interface Instances {
+  readonly instances: readonly (readonly [id: string, status: JobStatus])[];
+  /** The merged outputs, once all instances have finished. Absent if they do not fit into the status. */
+  readonly outputs?: Record<string, string>;
+  /** Why the workflow is stopping. */
+  readonly ending?: { readonly reason: moves.JobCancelReason; readonly message: string };
+  readonly now: number;
+}
+
+/** Returns the instance that failed first. */
+function firstFailed(
+  instances: readonly (readonly [id: string, status: JobStatus])[],
+): readonly [string, JobStatus] | undefined {
+  const when = (job: JobStatus) => parseTime(job.completionTime) ?? Number.POSITIVE_INFINITY;
+  return instances
+    .filter(([, status]) => (status.phase === "Failed" || status.reason === "Superseded") && isBad(status))
+    .toSorted(([, a], [, b]) => when(a) - when(b))[0];
+}
+
+function fail(fields: moves.JobFields, seen: Instances): moves.JobFields {
+  const failed = firstFailed(seen.instances) ?? seen.instances.find(([, status]) => failsRun(status));
+  if (failed === undefined) {
+    const message = "the outputs would exceed the size limit of the WorkflowRun's status";
+    return moves.close(fields, { reason: "StatusTooLarge", message, now: seen.now });
+  }
+  const [id, instance] = failed;
+  const reason = instanceFailedReasons.find((each) => each === instance.reason) ?? "JobFailed";
+  return moves.close(fields, { ...seen, reason, message: notSucceeded(`job ${id}`, instance) });
+}
+
+function cancel(fields: moves.JobFields, seen: Instances): moves.JobFields {
+  return moves.stopped({ ...fields, ...seen.ending }, seen);
+}
+
+export interface JobMatrixContext {
+  /** The status without the phase, which is the state. */
+  status: moves.JobFields;
+}
+
+/** The lifecycle of a matrix job. Its instances are separate entries in `status.jobs`. */
+export const jobMatrixMachine = setup({
+  types: {
+    context: {} as JobMatrixContext,
+    events: {} as JobMatrixEvent,
+    tags: {} as "terminal",
+    transitionMeta: {} as TransitionMeta,
+  },
+  guards: {
+    ...needsGuards,
+    /** At least one instance has not finished. */
+    anInstanceIsUnfinished: (_, { instances }: Instances) =>
+      sumOfJobs(instances.map(([, status]) => status)) === "Open",
+    /** The workflow is stopping, the stop cancelled or skipped an instance, and no instance failed. */
+    stoppedWithoutFailure: (_, { instances, ending }: Instances) =>
+      ending !== undefined && firstFailed(instances) === undefined && instances.some(([, status]) => failsRun(status)),
+    /** An instance failed, was cancelled or was skipped by a stop, or the merged outputs are too large. */
+    anInstanceOrOutputFailed: (_, { instances, outputs }: Instances) =>
+      instances.some(([, status]) => failsRun(status)) || outputs === undefined,
+  },
+}).createMachine({
+  id: "job-matrix",
+  description:
+    "A matrix job represents a group of instances. The instances do the work, and the job's phase is derived from their phases.",
+  context: { status: {} },
+  initial: "Waiting",
+  states: {
+    Waiting: {
+      description: "The job is waiting for the jobs in `needs` to finish.",
+      on: {
+        ...awaitsNeeds,
+        IF_EVALUATED: [...skipsByIf, failsByIf],
+        CANNOT_START: failsToStart(moves.close),
+        MATRIX_RESOLVED: {
+          target: "Running",
+          actions: write(moves.expand),
+          description: "The job's dependencies are satisfied. Its instances are added to the status.",
+          meta: { writer: "controller" },
+        },
+      },
+    },
+    Running: {
+      description: "The instances are running or waiting to start.",
+      on: {
+        INSTANCES_SEEN: [
+          {
+            guard: { type: "anInstanceIsUnfinished", params: ({ event }) => event },
+            description: "The job waits for all of its instances.",
+            meta: { writer: "controller" },
+          },
+          {
+            guard: { type: "stoppedWithoutFailure", params: ({ event }) => event },
+            target: "Cancelled",
+            actions: write(cancel),
+            description: "The instances have finished because the workflow is stopping.",
+            meta: { writer: "controller", reason: moves.jobCancelReasons },
+          },
+          {
+            guard: { type: "anInstanceOrOutputFailed", params: ({ event }) => event },
+            target: "Failed",
+            actions: write(fail),
+            description: "An instance did not succeed, or the merged outputs are too large.",
+            meta: { writer: "controller", reason: instanceFailedReasons },
+          },
+          {
+            target: "Succeeded",
+            actions: write(moves.succeed),
+            description: "Every instance succeeded. Their outputs are merged.",
+            meta: { writer: "controller" },
+          },
+        ],
+      },
+    },
+    ...flatten({
+      states: {
+        Finished: {
+          ...finished,
+          states: {
+            Succeeded: { tags: ["terminal"], description: "Every instance succeeded." },
+            Failed: { tags: ["terminal"], description: "An instance failed, or the matrix could not be evaluated." },
+            Cancelled: {
+              tags: ["terminal"],
+              description: "The instances were cancelled because the workflow was stopping.",
+            },
+            Skipped: { tags: ["terminal"], description: "The job did not run." },
+          },
+        },
+      },
+    }),
+  },
+});
+
+export type JobMatrixSnapshot = SnapshotFrom<typeof jobMatrixMachine>;
+
+/** Converts between the statechart's state and the stored status. A job without a status has not started. */
+export const { restore: restoreJobMatrix, toStatus: jobMatrixStatus } = stored(jobMatrixMachine, JobStatus, newJob());

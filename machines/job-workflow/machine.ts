@@ -1,0 +1,254 @@
+import { emit, type SnapshotFrom, setup } from "xstate";
+import { JobStatus } from "#api/kinds/workflow-run.ts";
+import { clip } from "#util/text.ts";
+import { endsQueued, unlessCleanupJob } from "../job/cancel.ts";
+import { newJob } from "../job/machine.ts";
+import { repeat } from "../job/retry.ts";
+import {
+  awaitsGroup,
+  awaitsNeeds,
+  awaitsSlot,
+  failsByIf,
+  finished,
+  hasAttemptsLeft,
+  type JobTurnEvent,
+  type JoinGroup,
+  needsGuards,
+  type QueueEvent,
+  queueGuards,
+  skipsByIf,
+} from "../job/start.ts";
+import * as moves from "../job/status.ts";
+import { type InstanceFailedReason, instanceFailedReasons } from "../job-matrix/machine.ts";
+import { flatten } from "../lib/flatten.ts";
+import type { TransitionMeta } from "../lib/meta.ts";
+import { stored } from "../lib/persist.ts";
+import { write } from "../lib/write.ts";
+import { type AbsenceEvent, childGuards, followsChild } from "../work/child.ts";
+import { failsToStart } from "../work/start.ts";
+
+/** Names the child of a job, which is a WorkflowRun or a Batch. */
+export type ChildName = { workflowRunName: string } | { batchName: string };
+
+/** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
+export type JobWorkflowEvent =
+  | JobTurnEvent
+  | QueueEvent
+  /** The values that the job passes to its child are known. */
+  | { type: "INPUTS_RESOLVED"; now: number }
+  /** The Runtime of a job with `batch` does not exist. */
+  | { type: "RUNTIME_MISSING"; message: string }
+  /** A slot is free. The event names the child to create. */
+  | ({ type: "DUE"; now: number } & ChildName)
+  /** The child exists. */
+  | { type: "CHILD_SEEN"; startTime: string }
+  | ({ type: "CHILD_SUCCEEDED" } & moves.End)
+  /** `continued` is true if `continue-on-error` prevents the failure from failing the run. */
+  | ({
+      type: "CHILD_FAILED";
+      reason: InstanceFailedReason;
+      message: string;
+    } & moves.End &
+      moves.RetryFacts)
+  /** The child finished after it was no longer needed. */
+  | ({ type: "CHILD_ENDED" } & moves.End)
+  | AbsenceEvent<ChildName>;
+
+export type JobWorkflowEffect =
+  /** Create the child. An existing object with that name and the right owner reference is reused. */
+  { type: "createChild"; name: string };
+
+export interface JobWorkflowContext {
+  /** The status without the phase, which is the state. */
+  status: moves.JobFields;
+}
+
+/** Queues the job once everything that it needs is available. */
+function queue(fields: moves.JobFields): moves.JobFields {
+  return { ...fields, attempt: fields.attempt ?? 1 };
+}
+
+/** Reports that the job is waiting for its Runtime. */
+function awaitRuntime(fields: moves.JobFields, { message }: { message: string }): moves.JobFields {
+  return { ...fields, reason: "RuntimeNotFound", message: clip(message) };
+}
+
+const nameIn = (child: ChildName): ChildName =>
+  "batchName" in child ? { batchName: child.batchName } : { workflowRunName: child.workflowRunName };
+
+/** Records which child is to be created. */
+function order(fields: moves.JobFields, child: ChildName): moves.JobFields {
+  const { reason: _reason, message: _message, nextAttemptTime: _time, ...rest } = fields;
+  return { ...rest, ...nameIn(child) };
+}
+
+/** Records a new name for the child, because the previous name was taken. */
+function rename(fields: moves.JobFields, child: ChildName): moves.JobFields {
+  return { ...moves.renameWorkspace(fields), ...nameIn(child) };
+}
+
+/** Records that the child exists. */
+function see(fields: moves.JobFields, { startTime }: { startTime: string }): moves.JobFields {
+  return { ...fields, startTime };
+}
+
+const child = followsChild({
+  nameOf: ({ workflowRunName, batchName }) => (batchName ? `Batch ${batchName}` : `WorkflowRun ${workflowRunName}`),
+  create: "createChild",
+  rename,
+  succeed: moves.succeed,
+  fail: moves.close,
+  failReasons: instanceFailedReasons,
+});
+
+/** The lifecycle of a job that calls a reusable Workflow or runs a Batch. It creates one child and follows it until it ends. */
+export const jobWorkflowMachine = setup({
+  types: {
+    context: {} as JobWorkflowContext,
+    events: {} as JobWorkflowEvent,
+    emitted: {} as JobWorkflowEffect | JoinGroup,
+    tags: {} as "terminal",
+    transitionMeta: {} as TransitionMeta,
+  },
+  actions: {
+    joinGroup: emit({ type: "joinGroup" }),
+    createChild: emit(({ context }) => ({
+      type: "createChild" as const,
+      name: context.status.workflowRunName ?? context.status.batchName ?? "",
+    })),
+  },
+  guards: {
+    ...childGuards,
+    ...needsGuards,
+    ...queueGuards,
+    /** `retry` allows another attempt, and the work was not rejected, stopped or replaced. */
+    hasAttemptsLeft: ({ context }, end: moves.RetryFacts) => hasAttemptsLeft(context.status, end),
+    /** The status already reports the missing Runtime. */
+    isAlreadyReported: ({ context }) => context.status.reason === "RuntimeNotFound",
+    /** The child is not recorded as existing yet. */
+    childNotObserved: ({ context }) => context.status.startTime === undefined,
+  },
+}).createMachine({
+  id: "job-workflow",
+  description:
+    "A job with `uses` creates one child WorkflowRun, and a job with `batch` creates one child Batch. The job tracks the child until it finishes.",
+  context: { status: {} },
+  initial: "Waiting",
+  states: {
+    Waiting: {
+      description: "The job is waiting for the jobs in `needs` to finish.",
+      on: {
+        ...awaitsNeeds,
+        IF_EVALUATED: [...skipsByIf, failsByIf],
+        GROUP_NOT_HELD: awaitsGroup,
+        CANNOT_START: failsToStart(moves.close),
+        INPUTS_RESOLVED: {
+          target: "Queued",
+          actions: write(queue),
+          description: "The job's dependencies are satisfied.",
+          meta: { writer: "controller" },
+        },
+      },
+    },
+    Queued: {
+      description:
+        "The job is ready. It is waiting for a free slot under spec.parallelism, for the Runtime of its Batch, or for the start time of its next attempt.",
+      on: {
+        CANCEL: endsQueued,
+        SLOTS_SEEN: awaitsSlot,
+        RUNTIME_MISSING: [
+          {
+            guard: "isAlreadyReported",
+            description: "The job keeps waiting for the Runtime.",
+            meta: { writer: "controller" },
+          },
+          {
+            actions: write(awaitRuntime),
+            description: "The Runtime, which determines the language of the Batch's script, does not exist yet.",
+            meta: { writer: "controller", reason: "RuntimeNotFound" },
+          },
+        ],
+        DUE: {
+          target: "Running",
+          actions: [write(order), "createChild"],
+          description:
+            "The job has a free slot under spec.parallelism. The controller records the name of the child and then creates it. After a Retry of its failed items, the job names its previous Batch, which begins another attempt.",
+          meta: { writer: "controller" },
+        },
+      },
+    },
+    Running: {
+      description: "The child has been requested. startTime is set once the controller observes it.",
+      on: {
+        CHILD_SUCCEEDED: child.CHILD_SUCCEEDED,
+        CHILD_FAILED: [
+          {
+            guard: { type: "hasAttemptsLeft", params: ({ event }) => event },
+            target: "Queued",
+            actions: write(repeat),
+            description: "The child failed. The job is retried with a new child.",
+            meta: { writer: "controller", reason: "BackingOff" },
+          },
+          child.CHILD_FAILED,
+        ],
+        NAME_TAKEN: child.NAME_TAKEN,
+        CANCEL: {
+          target: "Stopping",
+          ...unlessCleanupJob(moves.stop),
+          description: "The workflow is stopping, and the child stops with it.",
+          meta: { writer: "controller", reason: moves.jobCancelReasons },
+        },
+        CHILD_REFUSED: child.CHILD_REFUSED,
+        CHILD_MISSING: child.CHILD_MISSING,
+        CHILD_SEEN: {
+          guard: "childNotObserved",
+          actions: write(see),
+          description: "The child exists.",
+          meta: { writer: "controller" },
+        },
+      },
+    },
+    Stopping: {
+      description: "The workflow is stopping, and the child has not finished yet.",
+      on: {
+        CHILD_ENDED: {
+          target: "Cancelled",
+          actions: write(moves.stopped),
+          description: "The child has finished, with any outcome.",
+          meta: { writer: "controller", reason: moves.jobCancelReasons },
+        },
+        CHILD_MISSING: {
+          target: "Cancelled",
+          actions: write(moves.stopped),
+          description: "There is no child to stop.",
+          meta: { writer: "controller", reason: moves.jobCancelReasons },
+        },
+      },
+    },
+    ...flatten({
+      states: {
+        Finished: {
+          ...finished,
+          states: {
+            Succeeded: { tags: ["terminal"], description: "The child succeeded." },
+            Failed: { tags: ["terminal"], description: "The child failed, was deleted, or could not be created." },
+            Cancelled: {
+              tags: ["terminal"],
+              description: "The child was cancelled because the workflow was stopping.",
+            },
+            Skipped: { tags: ["terminal"], description: "The job did not run." },
+          },
+        },
+      },
+    }),
+  },
+});
+
+export type JobWorkflowSnapshot = SnapshotFrom<typeof jobWorkflowMachine>;
+
+/** Converts between the statechart's state and the stored status. A job without a status has not started. */
+export const { restore: restoreJobWorkflow, toStatus: jobWorkflowStatus } = stored(
+  jobWorkflowMachine,
+  JobStatus,
+  newJob(),
+);

@@ -1,0 +1,225 @@
+import type { SnapshotFrom } from "xstate";
+import { JobStatus } from "#api/kinds/workflow-run.ts";
+import { flatten } from "../lib/flatten.ts";
+import { stored } from "../lib/persist.ts";
+import { write } from "../lib/write.ts";
+import { followsSteps, withCause } from "../work/chain.ts";
+import { pausesCleanup } from "../work/cleanup.ts";
+import { failsToStart } from "../work/start.ts";
+import { endsQueued, unlessCleanupJob } from "./cancel.ts";
+import { repeat, repeatStopped } from "./retry.ts";
+import { charts } from "./setup.ts";
+import { awaitsGroup, awaitsNeeds, awaitsSlot, failsByIf, finished, skipsByIf } from "./start.ts";
+import * as moves from "./status.ts";
+import { whileQueued, whileRunning } from "./workspace.ts";
+
+export type { JobEffect, JobEvent } from "./setup.ts";
+
+const steps = followsSteps({ succeed: moves.succeed, fail: moves.close });
+
+/** The lifecycle of a job with steps. Its phase is derived from their phases. */
+export const jobMachine = charts.createMachine({
+  id: "job",
+  description:
+    "A job is a sequence of steps that share one workspace. The job's phase is derived from the phases of its steps.",
+  context: { status: {} },
+  initial: "Waiting",
+  states: {
+    Waiting: {
+      description: "The job is waiting for the jobs in `needs` to finish, or for its turn.",
+      on: {
+        ...awaitsNeeds,
+        IF_EVALUATED: [
+          ...skipsByIf,
+          {
+            guard: { type: "runIsSuspended", params: ({ event }) => event },
+            description: "The job waits for a Resume before it requests a workspace.",
+            meta: { writer: "controller" },
+          },
+          failsByIf,
+        ],
+        GROUP_NOT_HELD: awaitsGroup,
+        BACKLOG_SEEN: {
+          guard: { type: "backlogIsFull", params: ({ event }) => event },
+          description: "The job lets the started jobs finish first. It has no workspace yet.",
+          meta: { writer: "controller" },
+        },
+        CANNOT_START: failsToStart(moves.close),
+        INPUTS_RESOLVED: {
+          target: "Queued",
+          actions: [write(moves.ready), "createWorkspace"],
+          description:
+            "The job's dependencies are satisfied. Its steps are added to the status, and its workspace is created.",
+          meta: { writer: "controller" },
+        },
+      },
+    },
+    Queued: {
+      description:
+        "The job is ready. It is waiting for a free slot under spec.parallelism, or for the start time of its next attempt. Its workspace exists or is being created.",
+      on: {
+        CANCEL: endsQueued,
+        ...whileQueued,
+        SLOTS_SEEN: awaitsSlot,
+        DUE: {
+          target: "Running",
+          actions: write(moves.start),
+          description: "The job has a free slot under spec.parallelism, so its first step can start.",
+          meta: { writer: "controller" },
+        },
+      },
+    },
+    Running: {
+      description: "The steps are running in order.",
+      on: {
+        STEPS: [
+          {
+            guard: { type: "aGateIsWaiting", params: ({ event }) => event },
+            target: "Suspended",
+            actions: write(moves.followSteps),
+            description: "A gate has started waiting. The artifacts of the steps that succeeded are recorded.",
+            meta: { writer: "controller", reason: "WaitsForResume" },
+          },
+          {
+            guard: { type: "stepsChanged", params: ({ event }) => event },
+            actions: write(moves.followSteps),
+            description:
+              "The status of a step changed. If the step succeeded, its artifacts are recorded and replace earlier artifacts with the same name.",
+            meta: { writer: "controller" },
+          },
+        ],
+        STEPS_FINISHED: [
+          {
+            guard: { type: "failedWithAttemptsLeft", params: ({ event }) => event },
+            target: "Queued",
+            actions: [write(withCause(repeat)), "createWorkspace"],
+            description: "The attempt failed. The job is retried from its first step in a new workspace.",
+            meta: { writer: "controller", reason: "BackingOff" },
+          },
+          ...steps.STEPS_FINISHED,
+        ],
+        CANCEL: {
+          target: "Stopping",
+          ...unlessCleanupJob(moves.askToEnd),
+          description: "The workflow is stopping. The running step is asked to stop.",
+          meta: { writer: "controller", reason: moves.jobCancelReasons },
+        },
+        TIME_OUT: {
+          target: "Stopping",
+          actions: write(moves.askToEnd, { reason: "Timeout" }),
+          description: "The job exceeded its timeout. The running step is asked to stop.",
+          meta: { writer: "controller", reason: "Timeout" },
+        },
+        WORKSPACE_LOST: [
+          {
+            guard: { type: "blockedWithAttemptsLeft", params: ({ event }) => event },
+            target: "Queued",
+            actions: [write(repeat, { reason: "WorkspaceLost" }), "createWorkspace"],
+            description:
+              "A later step needs the lost files. The job is retried from its first step in a new workspace.",
+            meta: { writer: "controller", reason: "BackingOff" },
+          },
+          steps.WORKSPACE_LOST,
+        ],
+        ...whileRunning,
+      },
+    },
+    Suspended: {
+      description:
+        "A gate in the job is waiting to be resumed. The job's timeout keeps counting, and its files are kept.",
+      on: {
+        STEPS: {
+          guard: { type: "stepsChanged", params: ({ event }) => event },
+          target: "Running",
+          actions: write(moves.followSteps),
+          description: "The gate is no longer waiting.",
+          meta: { writer: "controller" },
+        },
+        CANCEL: {
+          target: "Stopping",
+          ...unlessCleanupJob(moves.askToEnd),
+          description: "The workflow is stopping. The gate is cancelled.",
+          meta: { writer: "controller", reason: moves.jobCancelReasons },
+        },
+        TIME_OUT: {
+          target: "Stopping",
+          actions: write(moves.askToEnd, { reason: "Timeout" }),
+          description: "The job exceeded its timeout. The gate is cancelled.",
+          meta: { writer: "controller", reason: "Timeout" },
+        },
+        WORKSPACE_LOST: {
+          guard: "aStepIsWaiting",
+          target: "Stopping",
+          actions: write(moves.stop, { reason: "WorkspaceLost" }),
+          description:
+            "The workspace was lost, and a step after the gate needs its files. The job stops waiting for approval.",
+          meta: { writer: "controller", reason: "WorkspaceLost" },
+        },
+      },
+    },
+    Stopping: {
+      description: "The job is stopping. The running step has been asked to stop, and cleanup steps can still run.",
+      on: {
+        STEPS: {
+          guard: { type: "stepsChanged", params: ({ event }) => event },
+          actions: write(moves.setSteps),
+          description:
+            "A step has stopped as requested, or a cleanup step has started, changed status or been skipped.",
+          meta: { writer: "controller" },
+        },
+        STEPS_ENDED: [
+          {
+            guard: "stoppedOnRequest",
+            target: "Cancelled",
+            actions: write(moves.stopped, { continued: false }),
+            description:
+              "The job has stopped at the workflow's request, and no running or cleanup steps remain. The other steps are skipped.",
+            meta: { writer: "controller", reason: moves.jobCancelReasons },
+          },
+          {
+            guard: { type: "stoppedWithAttemptsLeft", params: ({ event }) => event },
+            target: "Queued",
+            actions: [write(repeatStopped), "createWorkspace"],
+            description:
+              "The attempt could not continue, and its steps have stopped. The job is retried from its first step in a new workspace.",
+            meta: { writer: "controller", reason: "BackingOff" },
+          },
+          {
+            guard: "noStepIsActive",
+            target: "Failed",
+            actions: write(moves.stopped),
+            description: "The job could not continue, and no running or cleanup steps remain.",
+            meta: {
+              writer: "controller",
+              reason: ["NameCollision", "ChildRefused", "PodStartFailed", "WorkspaceLost", "Timeout"],
+            },
+          },
+        ],
+        SUSPENSION_SEEN: pausesCleanup<moves.JobFields>(),
+      },
+    },
+    ...flatten({
+      states: {
+        Finished: {
+          ...finished,
+          states: {
+            Succeeded: { tags: ["terminal"], description: "Every step succeeded." },
+            Failed: { tags: ["terminal"], description: "A step failed, or the job could not start or continue." },
+            Cancelled: { tags: ["terminal"], description: "The job was cancelled because the workflow was stopping." },
+            Skipped: { tags: ["terminal"], description: "The job did not run." },
+          },
+        },
+      },
+    }),
+  },
+});
+
+export type JobSnapshot = SnapshotFrom<typeof jobMachine>;
+
+/** A job that has not begun. Its steps are listed when it becomes ready. */
+export function newJob(): JobStatus {
+  return { phase: "Waiting" };
+}
+
+/** Converts between the statechart's state and the stored status. A job without a status has not started. */
+export const { restore: restoreJob, toStatus: jobStatus } = stored(jobMachine, JobStatus, newJob());

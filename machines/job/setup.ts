@@ -1,0 +1,124 @@
+import { emit, setup } from "xstate";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { StepStatus } from "#api/kinds/workflow-run.ts";
+import type { TransitionMeta } from "../lib/meta.ts";
+import { hasNamesLeft } from "../step/status.ts";
+import { type ChainEvent, chainGuards, hasFailed, type StepsFinished } from "../work/chain.ts";
+import { cleanupGuards, type SuspensionEvent } from "../work/cleanup.ts";
+import { hasStepToStart, isActive, noStepEnded } from "../work/derive.ts";
+import {
+  hasAttemptsLeft,
+  type JobTurnEvent,
+  type JoinGroup,
+  needsGuards,
+  type QueueEvent,
+  queueGuards,
+} from "./start.ts";
+import * as moves from "./status.ts";
+
+/**
+ * The workflow-run controller sends every event. `now` is milliseconds since the epoch. `continued` is true if
+ * `continue-on-error` would prevent a failure of the job from failing the run. For an unsuccessful job, `outputs` contains the
+ * outputs that have a value.
+ */
+export type JobEvent =
+  | JobTurnEvent
+  | QueueEvent
+  /** Started jobs are waiting for the API server, or for a slot in this job's full Runtime. `backlog` is their number. */
+  | { type: "BACKLOG_SEEN"; backlog: number; inGroup: boolean }
+  /** The job's Runtime name and artifacts are known. `steps` lists the step names in order. */
+  | { type: "INPUTS_RESOLVED"; steps: readonly string[]; now: number }
+  /** Nothing holds the queued job back. */
+  | { type: "DUE"; now: number }
+  /** The steps as their statecharts left them, and the artifacts of the child Runs that succeeded since the last event. */
+  | { type: "STEPS"; steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }
+  | ChainEvent
+  | SuspensionEvent
+  /** Its workspace was lost before any step was claimed. */
+  | { type: "EMPTY_WORKSPACE_LOST"; message: string; now: number }
+  /** A live read confirmed that the requested workspace does not exist. No step was claimed. */
+  | { type: "WORKSPACE_MISSING" }
+  /** An object with another owner has the workspace's name. No step was claimed (otherwise the event is WORKSPACE_LOST). */
+  | { type: "NAME_TAKEN"; message: string; now: number }
+  /** The API server rejected the workspace, or the workspace's dedicated Pod cannot start. */
+  | {
+      type: "WORKSPACE_REFUSED";
+      reason: "ChildRefused" | "PodStartFailed";
+      message: string;
+      continued?: boolean;
+      now: number;
+    }
+  /** The job exceeded its timeout. */
+  | { type: "TIME_OUT"; message: string; now: number };
+
+/** The workspace name is derived from the WorkflowRun UID, job, attempt and collision (`jobWorkspaceName`). */
+export type JobEffect =
+  /** Create the workspace for this attempt. An existing workspace with the right owner reference is reused. */
+  { type: "createWorkspace"; attempt: number; collision: number };
+
+export interface JobContext {
+  /** The status without the phase, which is the state. */
+  status: moves.JobFields;
+}
+
+/** The events, effects and guards of the job statechart. */
+export const charts = setup({
+  types: {
+    context: {} as JobContext,
+    events: {} as JobEvent,
+    emitted: {} as JobEffect | JoinGroup,
+    tags: {} as "terminal",
+    transitionMeta: {} as TransitionMeta,
+  },
+  actions: {
+    joinGroup: emit({ type: "joinGroup" }),
+    createWorkspace: emit(({ context }) => ({
+      type: "createWorkspace" as const,
+      attempt: context.status.attempt ?? 1,
+      collision: context.status.collision ?? 0,
+    })),
+  },
+  guards: {
+    ...chainGuards,
+    ...cleanupGuards,
+    ...needsGuards,
+    ...queueGuards,
+    /** At least 56 started jobs are waiting instead of executing, and the job has no concurrency group that it would block. */
+    backlogIsFull: (_, { backlog, inGroup }: { backlog: number; inGroup: boolean }) =>
+      backlog >= maxBacklog && !inGroup,
+    /** A step or an artifact differs from the stored status. */
+    stepsChanged: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
+      moves.stepsChanged(context.status, event),
+    /** The steps differ from the stored status, and one of them is a waiting gate. */
+    aGateIsWaiting: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
+      moves.stepsChanged(context.status, event) && event.steps.some(({ phase }) => phase === "Suspended"),
+    /** No step is active, and the workflow asked the job to stop. */
+    stoppedOnRequest: ({ context }) =>
+      !(context.status.steps ?? []).some(isActive) && moves.isCancelReason(context.status.reason),
+    /** The run, or a run that called it, is suspended. */
+    runIsSuspended: (_, { isSuspended }: { isSuspended: boolean }) => isSuspended,
+    /** A step or an output has failed, `retry` allows another attempt, and nobody rejected or stopped the work. */
+    failedWithAttemptsLeft: ({ context }, end: StepsFinished) =>
+      hasFailed(context.status, end) && hasAttemptsLeft(context.status, end),
+    /** The next step needs the lost files, `retry` allows another attempt, and nobody rejected or stopped the work. */
+    blockedWithAttemptsLeft: ({ context }, end: moves.RetryFacts) =>
+      hasStepToStart(context.status.steps ?? []) && hasAttemptsLeft(context.status, end),
+    /** No step is active, `retry` allows another attempt, and nobody rejected or stopped the work. */
+    stoppedWithAttemptsLeft: ({ context }, end: moves.RetryFacts) =>
+      !(context.status.steps ?? []).some(isActive) && hasAttemptsLeft(context.status, end),
+    /** A step has yet to start. */
+    aStepIsWaiting: ({ context }) => (context.status.steps ?? []).some(({ phase }) => phase === "Waiting"),
+    /** Only skipped steps have ended, so no files can be lost. */
+    noStepEnded: ({ context }) => noStepEnded(context.status.steps ?? []),
+    /** The first step is active, so there are no files to lose yet. */
+    onlyFirstStepIsActive: ({ context }) =>
+      noStepEnded(context.status.steps ?? []) && (context.status.steps ?? []).some(isActive),
+    /** No step has ended, and not every name has been tried. */
+    canReplaceWorkspace: ({ context }) => noStepEnded(context.status.steps ?? []) && hasNamesLeft(context.status),
+    /** Not every name has been tried. */
+    hasNamesLeft: ({ context }) => hasNamesLeft(context.status),
+  },
+});
+
+/** With a smaller backlog, too few steps share a status write. With a larger one, the first jobs finish later. */
+export const maxBacklog = 56;

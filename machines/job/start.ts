@@ -1,0 +1,190 @@
+/** Decides when a job of any kind starts, is skipped or is retried. */
+
+import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { write } from "../lib/write.ts";
+import type { CannotStartReason } from "../step/status.ts";
+import { wasInterrupted } from "../work/derive.ts";
+import { facts, type IfResult, ifGuards } from "../work/start.ts";
+import { type CancelFacts, cancelGuards, queuedCancelGuards, skipsWaiting } from "./cancel.ts";
+import * as moves from "./status.ts";
+
+interface Needs {
+  /** The phases of the direct and indirect dependencies. */
+  readonly needs: readonly JobStatus["phase"][];
+  /** Explains that the run was started for other jobs only. */
+  readonly notSelected?: string;
+  readonly now: number;
+}
+
+interface JobIf extends IfResult {
+  /** The direct dependencies, followed by the indirect dependencies. */
+  readonly dependencies: readonly (Pick<JobStatus, "phase" | "continued"> & { readonly id: string })[];
+  /** Explains that the run excludes the job's platform or matrix values. */
+  readonly leftOut?: string;
+  readonly isSuspended: boolean;
+}
+
+/** The capacity for starting another job. A limit is absent if it is not set. */
+export interface Slots {
+  readonly jobs: { readonly running: number; readonly limit?: number | undefined };
+  readonly instances?: { readonly running: number; readonly limit: number } | undefined;
+  readonly isSuspended: boolean;
+  /** The run has to end, and is notified later in this pass. */
+  readonly isAboutToEnd: boolean;
+}
+
+type SlotsSeen = Slots & { readonly isBackingOff: boolean };
+
+/** The events of every kind of job. */
+export type JobTurnEvent =
+  /** The run, the matrix or the concurrency group asks the job to stop. */
+  | ({ type: "CANCEL"; now: number } & CancelFacts)
+  /** The phases of the direct and indirect dependencies. */
+  | ({ type: "NEEDS_SEEN" } & Needs)
+  /** The value of `if`, and the results of the job's dependencies. */
+  | ({ type: "IF_EVALUATED" } & JobIf)
+  /** An expression or artifact that the job needs has no value, or the job has lost its turn in its concurrency group. */
+  | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number }
+  /** A Retry WorkflowAction has selected the job. */
+  | ({ type: "RETRY_REQUESTED" } & moves.Reopening);
+
+/** The events of a job that occupies a slot. */
+export type QueueEvent =
+  /** The job has a concurrency group, and does not hold it. */
+  | { type: "GROUP_NOT_HELD" }
+  /** The number of running jobs and instances, and their limits. */
+  | ({ type: "SLOTS_SEEN" } & SlotsSeen);
+
+/** Join the job's concurrency group as soon as a slot is free. */
+export type JoinGroup = { type: "joinGroup" };
+
+const firstUnsuccessful = ({ dependencies }: JobIf) =>
+  dependencies.find(({ phase, continued }) => hasEnded(phase) && phase !== "Succeeded" && continued !== true);
+
+/** Whether the run may start another job. */
+export function hasFreeSlot({ jobs, instances, isSuspended, isAboutToEnd }: Slots): boolean {
+  return (
+    !isSuspended &&
+    !isAboutToEnd &&
+    [jobs, instances].every((each) => each?.limit === undefined || each.running < each.limit)
+  );
+}
+
+/** Whether `retry` allows another attempt, and the work was not rejected, stopped or replaced. */
+export function hasAttemptsLeft(status: moves.JobFields, { retry, isEnding, noRetry }: moves.RetryFacts): boolean {
+  if (isEnding || noRetry || wasInterrupted(status)) return false;
+  return retry !== undefined && moves.attemptsMade(status) < retry.attempts;
+}
+
+export const needsGuards = {
+  ...ifGuards,
+  ...cancelGuards,
+  /** The run was started for other jobs only. */
+  isNotSelected: (_: unknown, { notSelected }: Needs) => notSelected !== undefined,
+  /** A direct or indirect dependency has not finished. */
+  aNeedIsUnfinished: (_: unknown, { needs }: Needs) => !needs.every(hasEnded),
+  /** A direct or indirect dependency did not succeed, and `if` has no status function. */
+  unhandledFailureInNeeds: (_: unknown, seen: JobIf) => !seen.checksStatus && firstUnsuccessful(seen) !== undefined,
+  /** The run excludes the job's platform or matrix values. */
+  isLeftOut: (_: unknown, { leftOut }: JobIf) => leftOut !== undefined,
+};
+
+export const queueGuards = {
+  ...queuedCancelGuards,
+  /** A limit on parallel jobs is reached, the run is suspended or about to end, or the next attempt is not due yet. */
+  noSlotOrBackingOff: (_: unknown, seen: SlotsSeen) => !hasFreeSlot(seen) || seen.isBackingOff,
+};
+
+function leaveOut(
+  fields: moves.JobFields,
+  seen: { notSelected?: string; leftOut?: string; now: number },
+): moves.JobFields {
+  return moves.close(fields, { reason: "LeftOut", message: `${seen.notSelected ?? seen.leftOut}`, now: seen.now });
+}
+
+function skipAfterNeed(fields: moves.JobFields, seen: JobIf): moves.JobFields {
+  const need = firstUnsuccessful(seen);
+  const message = `it depends on job ${need?.id}, which ended as ${need?.phase}`;
+  return moves.close(fields, { reason: "NeedsNotSucceeded", message, now: seen.now });
+}
+
+/** The branches of IF_EVALUATED that skip the job. */
+export const skipsByIf = [
+  {
+    guard: { type: "unhandledFailureInNeeds", params: facts<JobIf> },
+    target: "Skipped",
+    actions: write(skipAfterNeed),
+    description: "A job that this job depends on did not succeed.",
+    meta: { writer: "controller", reason: "NeedsNotSucceeded" },
+  },
+  {
+    guard: { type: "ifIsFalse", params: facts<JobIf> },
+    target: "Skipped",
+    actions: write(moves.close, { reason: "ConditionNotMet" }),
+    description: "The `if` condition is false.",
+    meta: { writer: "controller", reason: "ConditionNotMet" },
+  },
+  {
+    guard: { type: "isLeftOut", params: facts<JobIf> },
+    target: "Skipped",
+    actions: write(leaveOut),
+    description: "The run excludes the job's platform or matrix values.",
+    meta: { writer: "controller", reason: "LeftOut" },
+  },
+] as const;
+
+export const failsByIf = {
+  guard: { type: "ifIsInvalid", params: facts<JobIf> },
+  target: "Failed",
+  actions: write(moves.close, { reason: "ExpressionFailed" }),
+  description: "The `if` condition cannot be evaluated.",
+  meta: { writer: "controller", reason: "ExpressionFailed" },
+} as const;
+
+/** The first transitions of Waiting. */
+export const awaitsNeeds = {
+  CANCEL: skipsWaiting,
+  NEEDS_SEEN: [
+    {
+      guard: { type: "isNotSelected", params: facts<Needs> },
+      target: "Skipped",
+      actions: write(leaveOut),
+      description: "The run was started for other jobs only.",
+      meta: { writer: "controller", reason: "LeftOut" },
+    },
+    {
+      guard: { type: "aNeedIsUnfinished", params: facts<Needs> },
+      description:
+        "The job waits for all jobs in `needs`, even if one has failed, so that a cleanup job never starts early.",
+      meta: { writer: "controller" },
+    },
+  ],
+} as const;
+
+export const awaitsGroup = {
+  actions: "joinGroup",
+  description: "The job waits for its turn in its concurrency group.",
+  meta: { writer: "controller" },
+} as const;
+
+export const awaitsSlot = {
+  guard: { type: "noSlotOrBackingOff", params: facts<SlotsSeen> },
+  description:
+    "The job waits for a slot under spec.parallelism and max-parallel, for a Resume, or for the time of its next attempt.",
+  meta: { writer: "controller" },
+} as const;
+
+/** The parent state of a job's terminal phases. */
+export const finished = {
+  description: "The job has finished. Only a Retry WorkflowAction reopens it.",
+  on: {
+    RETRY_REQUESTED: {
+      target: "Waiting",
+      actions: write(moves.reopen),
+      description:
+        "A Retry WorkflowAction selected the job. The attempt moves to the job's history, and the next attempt starts with new steps.",
+      meta: { writer: "controller", reopens: true },
+    },
+  },
+} as const;

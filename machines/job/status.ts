@@ -1,0 +1,257 @@
+/** The status updates of a job's transitions, as pure functions from the old fields to the new fields. */
+
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import {
+  type FormerInstance,
+  type JobAttempt,
+  type JobStatus,
+  maxFormerInstances,
+  maxJobAttempts,
+  type StepStatus,
+} from "#api/kinds/workflow-run.ts";
+import type { Reason } from "#api/reasons.ts";
+import { jsonEqual } from "#util/json.ts";
+import { timestamp } from "#util/time.ts";
+import { step } from "../lib/settle.ts";
+import { clip, notSucceeded } from "../lib/text.ts";
+import { newStep, restoreStep, stepMachine, stepStatus } from "../step/machine.ts";
+import { cannotStartReasons, type SkipReason, skipReasonOf } from "../step/status.ts";
+import { isActive, isBad } from "../work/derive.ts";
+
+/** A job's status without its phase. */
+export type JobFields = Omit<JobStatus, "phase">;
+
+/** The reasons why a run and all its jobs are asked to stop. */
+export const cancelReasons = ["TimedOut", "Stopped", "Terminated"] as const satisfies readonly Reason[];
+export type CancelReason = (typeof cancelReasons)[number];
+
+/** The reasons why a job is asked to stop. */
+export const jobCancelReasons = [...cancelReasons, "InstanceFailed", "Superseded"] as const satisfies readonly Reason[];
+export type JobCancelReason = (typeof jobCancelReasons)[number];
+
+/** The reasons why the outputs of a successful job or workflow cannot be recorded. */
+export const outputsFailedReasons = ["ExpressionFailed", "OutputsTooLarge"] as const satisfies readonly Reason[];
+export type OutputsFailedReason = (typeof outputsFailedReasons)[number];
+
+interface ChildStart {
+  /** When the job's child started. A child can end before the controller has recorded its start. */
+  readonly startTime?: string;
+}
+
+export const withStart = (fields: JobFields, { startTime }: ChildStart): JobFields =>
+  startTime === undefined ? fields : { startTime, ...fields };
+
+/** The end time, the outputs written until then, and whether `continue-on-error` tolerates a failure. */
+export interface End extends ChildStart {
+  readonly now: number;
+  readonly outputs?: Readonly<Record<string, string>>;
+  /** The artifacts of the job's Batch. */
+  readonly artifacts?: JobFields["artifacts"];
+  readonly continued?: boolean;
+  /** Work in the job's child was rejected, stopped or replaced. */
+  readonly noRetry?: boolean;
+}
+
+export interface Why<R extends Reason> extends End {
+  readonly reason: R;
+  readonly message: string;
+}
+
+interface Steps {
+  readonly steps: StepStatus[];
+  readonly artifacts?: readonly ArtifactRef[];
+}
+
+/** Lists the steps of the first attempt. */
+export function ready(fields: JobFields, { steps }: { steps: readonly string[] }): JobFields {
+  return { ...fields, attempt: fields.attempt ?? 1, steps: steps.map(newStep) };
+}
+
+export function start(fields: JobFields, { now }: { now: number }): JobFields {
+  const { reason: _reason, message: _message, nextAttemptTime: _time, ...rest } = fields;
+  return { ...rest, startTime: timestamp(now) };
+}
+
+/** Records the job's instances, including those that are no longer in the matrix. */
+export function expand(
+  { former: _, ...fields }: JobFields,
+  event: { instances: number; former?: FormerInstance[]; now: number },
+): JobFields {
+  const { instances, former = [], now } = event;
+  return { ...fields, instances, ...(former.length > 0 && { former }), startTime: timestamp(now) };
+}
+
+/** The facts that determine whether a failed attempt is repeated. */
+export interface RetryFacts extends Pick<End, "noRetry"> {
+  /** The job's `retry` setting. */
+  readonly retry?: { readonly attempts: number; readonly backoffMs: number };
+  /** The job is being asked to stop. */
+  readonly isEnding?: boolean;
+  /** The steps that are gates or use an Action. A step's status does not record its kind. */
+  readonly stepKinds?: readonly { readonly name: string; readonly kind: "action" | "gate" }[];
+}
+
+/** Counts the attempts since the job was created, or since a Retry WorkflowAction reopened it. */
+export const attemptsMade = ({ attempt = 1, opened }: JobFields): number => attempt - (opened?.attempt ?? 1) + 1;
+
+export interface Reopening {
+  /** The phase in which the last attempt ended, for the history. */
+  readonly endedAs: JobStatus["phase"];
+  /** The run's new attempt number. */
+  readonly runAttempt: number;
+  /** For an instance, the new attempt number of its matrix. */
+  readonly matrixAttempt?: number;
+  /** Set if the job continues its Batch, instead of creating a new one. */
+  readonly batch?: NonNullable<JobFields["opened"]>["batch"];
+}
+
+/** Resets a finished job for a retried run, and keeps the history of its attempts. A job that never started adds no history. */
+export function reopen(fields: JobFields, { endedAs, runAttempt, matrixAttempt, batch }: Reopening): JobFields {
+  const { attempt, matrix, former } = fields;
+  const opened = { runAttempt, attempt: Math.max((attempt ?? 0) + 1, matrixAttempt ?? 0), ...(batch && { batch }) };
+  const history = attemptsOf(fields, endedAs);
+  return {
+    ...((attempt ?? matrixAttempt) !== undefined && { attempt: opened.attempt }),
+    opened,
+    ...(history.length > 0 && { attempts: history }),
+    ...(former !== undefined && { former }),
+    ...(matrix !== undefined && { matrix }),
+  };
+}
+
+/** Returns the attempts of a finished job, including the last attempt. */
+export function attemptsOf(
+  { attempt, attempts = [], reason, startTime, completionTime }: JobFields,
+  phase: JobStatus["phase"],
+): JobAttempt[] {
+  if (attempt === undefined) return attempts;
+  const last = {
+    number: attempt,
+    phase,
+    ...(reason !== undefined && { reason }),
+    ...(startTime !== undefined && { startTime }),
+    ...(completionTime !== undefined && { completionTime }),
+  };
+  return [...attempts, last].slice(-maxJobAttempts);
+}
+
+/** Returns the history of the instances that leave the matrix. Instances that never started have no history. */
+export function formerInstances(
+  before: readonly FormerInstance[] | undefined,
+  left: readonly (readonly [id: string, instance: JobStatus])[],
+): { former?: FormerInstance[] } {
+  const added = left.flatMap(([id, instance]) => {
+    const attempts = attemptsOf(instance, instance.phase);
+    return attempts.length === 0 ? [] : [{ id, matrix: instance.matrix ?? {}, attempts }];
+  });
+  const former = [...(before ?? []), ...added].slice(-maxFormerInstances);
+  return former.length === 0 ? {} : { former };
+}
+
+/** Returns the reason why an attempt failed, once all its steps have finished. */
+export function causeOf(steps: readonly StepStatus[]): { reason: SkipReason; message: string } {
+  const bad = steps.find(isBad);
+  return { reason: reasonOf(bad?.reason), message: notSucceeded(`step ${bad?.name}`, bad ?? {}) };
+}
+
+/** Returns whether recording the steps would change anything. */
+export function stepsChanged(fields: JobFields, { steps, artifacts = [] }: Steps): boolean {
+  if (!jsonEqual(fields.steps ?? [], steps)) return true;
+  return artifacts.some((artifact) => !jsonEqual(fields.artifacts?.[artifact.name], artifact));
+}
+
+/** Records the steps. If several steps produce an artifact with the same name, the latest successful step wins. */
+export function setSteps(fields: JobFields, { steps, artifacts = [] }: Steps): JobFields {
+  if (artifacts.length === 0) return { ...fields, steps };
+  const fresh = Object.fromEntries(artifacts.map((artifact) => [artifact.name, artifact]));
+  return { ...fields, steps, artifacts: { ...fields.artifacts, ...fresh } };
+}
+
+/** Records the steps, and reports what the active step is waiting for. */
+export function followSteps(fields: JobFields, event: Steps): JobFields {
+  const { reason: _reason, message: _message, ...rest } = fields;
+  const waits = event.steps.find((each) => isActive(each) && each.reason !== undefined);
+  return {
+    ...setSteps(rest, event),
+    ...(waits?.reason !== undefined && { reason: waits.reason }),
+    ...(waits?.message !== undefined && { message: waits.message }),
+  };
+}
+
+export function succeed(fields: JobFields, event: End): JobFields {
+  const { reason: _reason, message: _message, ...rest } = withStart(fields, event);
+  return { ...rest, completionTime: timestamp(event.now), ...written(event) };
+}
+
+function written({ outputs = {}, artifacts, noRetry }: End): Pick<JobFields, "outputs" | "artifacts" | "noRetry"> {
+  return {
+    ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }),
+    ...(artifacts && { artifacts }),
+    ...(noRetry && { noRetry }),
+  };
+}
+
+/** Ends the job without success, and skips the steps that have not started. */
+export function end({ nextAttemptTime: _, ...fields }: JobFields, why: Why<SkipReason>): JobFields {
+  const { steps } = fields;
+  return close({ ...fields, ...(steps !== undefined && { steps: skipWaiting(steps, why) }) }, why);
+}
+
+/** Starts stopping the job while a step is active, and records the reason. */
+export function stop(fields: JobFields, why: { reason: SkipReason; message: string }): JobFields {
+  return { ...fields, reason: why.reason, message: clip(why.message) };
+}
+
+/** Records that the job must stop. It may clean up first. */
+export function askToEnd(fields: JobFields, why: Why<SkipReason>): JobFields {
+  return { ...stop(fields, why), stopTime: timestamp(why.now) };
+}
+
+/** Finishes stopping the job, and keeps the recorded reason. */
+export function stopped(fields: JobFields, when: End): JobFields {
+  const { stopTime: _time, pauseTime: _pause, ...rest } = fields;
+  const reason = skipReasonOf(rest.reason);
+  return end(rest, { reason, message: rest.message ?? "", ...when });
+}
+
+/** Returns whether the reason means that the workflow asked the job to stop. */
+export function isCancelReason(reason: string | undefined): boolean {
+  return jobCancelReasons.some((each) => each === reason);
+}
+
+/** Moves to the next workspace name, because the previous name was taken or its workspace was lost unused. */
+export function renameWorkspace(fields: JobFields): JobFields {
+  return { ...fields, collision: (fields.collision ?? 0) + 1 };
+}
+
+/** Step reasons that describe the job's failure better than StepFailed does. */
+function reasonOf(step: string | undefined): SkipReason {
+  return (["WorkspaceLost", ...cannotStartReasons] as const).find((reason) => reason === step) ?? "StepFailed";
+}
+
+/** Records the end of the job. */
+export function close(fields: JobFields, why: Why<Reason>): JobFields {
+  const { reason, message, now, continued = false } = why;
+  return {
+    ...withStart(fields, why),
+    reason,
+    message: clip(message),
+    completionTime: timestamp(now),
+    ...written(why),
+    ...(continued && { continued: true }),
+  };
+}
+
+/** The maximum length of the message that explains why a step is skipped. */
+const skippedMessage = 128;
+
+/** Skips the steps that have not started, using their own statechart. */
+export function skipWaiting(steps: readonly StepStatus[], why: Why<SkipReason>): StepStatus[] {
+  // There can be thousands of these messages. The parent's status has the full text.
+  const message = clip(why.message.split("\n", 1)[0] ?? "", skippedMessage);
+  return steps.map((status) =>
+    status.phase === "Waiting"
+      ? stepStatus(step(stepMachine, restoreStep(status), { ...why, type: "PARENT_ENDED", message }).snapshot)
+      : status,
+  );
+}

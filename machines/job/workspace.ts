@@ -1,0 +1,123 @@
+import { write } from "../lib/write.ts";
+import { charts } from "./setup.ts";
+import * as moves from "./status.ts";
+
+/** Transitions for a queued job whose workspace is lost, missing, rejected or owned by another object. No files exist yet. */
+export const whileQueued = charts.createStateConfig({
+  on: {
+    EMPTY_WORKSPACE_LOST: [
+      {
+        guard: "hasNamesLeft",
+        actions: [write(moves.renameWorkspace), "createWorkspace"],
+        description: "The workspace's Pod was lost before any step ran on it. The job gets a new workspace.",
+        meta: { writer: "controller" },
+      },
+      {
+        target: "Failed",
+        actions: write(moves.end, { reason: "WorkspaceLost" }),
+        description: "The workspace was lost repeatedly before any step could run in it.",
+        meta: { writer: "controller", reason: "WorkspaceLost" },
+      },
+    ],
+    WORKSPACE_MISSING: {
+      actions: "createWorkspace",
+      description:
+        "The workspace was requested but does not exist. The controller creates it, or recreates it if it was deleted.",
+      meta: { writer: "controller" },
+    },
+    NAME_TAKEN: [
+      {
+        guard: "hasNamesLeft",
+        actions: [write(moves.renameWorkspace), "createWorkspace"],
+        description: "A workspace with another owner already has this name. The controller tries the next name.",
+        meta: { writer: "controller" },
+      },
+      {
+        target: "Failed",
+        actions: write(moves.end, { reason: "NameCollision" }),
+        description: "Every candidate name for the workspace is already taken.",
+        meta: { writer: "controller", reason: "NameCollision" },
+      },
+    ],
+    WORKSPACE_REFUSED: {
+      target: "Failed",
+      actions: write(moves.end),
+      description: "The API server rejected the job's workspace, or the job's dedicated Pod cannot start.",
+      meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
+    },
+  },
+}).on;
+
+/** The same cases for a running job. Files that a step has used cannot be recovered, and an active step is stopped first. */
+export const whileRunning = charts.createStateConfig({
+  on: {
+    EMPTY_WORKSPACE_LOST: [
+      {
+        guard: "canReplaceWorkspace",
+        actions: [write(moves.renameWorkspace), "createWorkspace"],
+        description: "The workspace's Pod was lost before any step ran on it. The job gets a new workspace.",
+        meta: { writer: "controller" },
+      },
+      {
+        guard: "onlyFirstStepIsActive",
+        target: "Stopping",
+        actions: write(moves.stop, { reason: "WorkspaceLost" }),
+        description:
+          "The workspace was lost repeatedly before any step could run in it. The current step is asked to stop.",
+        meta: { writer: "controller", reason: "WorkspaceLost" },
+      },
+      {
+        guard: "noStepEnded",
+        target: "Failed",
+        actions: write(moves.end, { reason: "WorkspaceLost" }),
+        description: "The workspace was lost repeatedly before any step could run in it.",
+        meta: { writer: "controller", reason: "WorkspaceLost" },
+      },
+    ],
+    WORKSPACE_MISSING: {
+      guard: "noStepEnded",
+      actions: "createWorkspace",
+      description:
+        "The workspace was requested, but the controller crashed before creating it. The controller creates it now.",
+      meta: { writer: "controller" },
+    },
+    NAME_TAKEN: [
+      {
+        guard: "canReplaceWorkspace",
+        actions: [write(moves.renameWorkspace), "createWorkspace"],
+        description: "A workspace with another owner already has this name. The controller tries the next name.",
+        meta: { writer: "controller" },
+      },
+      {
+        guard: "onlyFirstStepIsActive",
+        target: "Stopping",
+        actions: write(moves.stop, { reason: "NameCollision" }),
+        description: "Every candidate name for the workspace is already taken. The running step is asked to stop.",
+        meta: { writer: "controller", reason: "NameCollision" },
+      },
+      {
+        guard: "noStepEnded",
+        target: "Failed",
+        actions: write(moves.end, { reason: "NameCollision" }),
+        description: "Every candidate name for the workspace is already taken.",
+        meta: { writer: "controller", reason: "NameCollision" },
+      },
+    ],
+    WORKSPACE_REFUSED: [
+      {
+        guard: "aStepIsActive",
+        target: "Stopping",
+        actions: write(moves.stop),
+        description:
+          "The API server rejected the job's workspace, or the job's dedicated Pod cannot start. The running step is asked to stop.",
+        meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
+      },
+      {
+        target: "Failed",
+        actions: write(moves.end),
+        description: "The API server rejected the job's workspace, or the job's dedicated Pod cannot start.",
+        meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
+      },
+    ],
+  },
+}).on;

@@ -1,0 +1,266 @@
+import { emit, type SnapshotFrom, setup } from "xstate";
+import { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
+import { parseTime } from "#util/time.ts";
+import type { TransitionMeta } from "../lib/meta.ts";
+import { stored } from "../lib/persist.ts";
+import { write } from "../lib/write.ts";
+import * as moves from "./status.ts";
+
+/** The controller sends every event. `now` is milliseconds since the epoch. */
+export type PersistentWorkspaceEvent =
+  /** There is no Pod to bind to. */
+  | { type: "WAIT"; reason: moves.UnboundReason; message: string; now: number }
+  /** A Pod is chosen. `finalizer` is true if the object already has the cleanup finalizer. */
+  | { type: "BIND"; runtime: string; pod: string; podUID: string; path: string; finalizer: boolean; now: number }
+  /** The Runtime does not allow the workspace's containers, or they cannot start. */
+  | { type: "POD_FAILED"; message: string; now: number }
+  /** The bound Pod and its files are permanently lost. */
+  | { type: "LOSE"; reason: moves.LoseReason; message: string; now: number }
+  | { type: "DELETED"; now: number }
+  /** The workspace has a TTL, and its deletion has not been requested. */
+  | ({ type: "TTL_SEEN"; now: number } & moves.Retention)
+  /** One or more unfinished Runs refer to the workspace. */
+  | { type: "USE"; activeRuns: number; now: number }
+  /** No active Run remains. `lastUsedTime` is the latest completionTime of the finished Runs (RFC 3339). */
+  | { type: "UNUSED"; lastUsedTime: string; now: number }
+  | { type: "POD_READY"; now: number }
+  | { type: "POD_NOT_READY"; message: string; now: number }
+  /** The deletion of the workspace has not been requested. */
+  | { type: "NOT_DELETED" }
+  /** The workspace has the cleanup finalizer. */
+  | { type: "FINALIZER_LEFT" };
+
+export type PersistentWorkspaceEffect =
+  /** Put the cleanup finalizer on the object. */
+  | { type: "addFinalizer" }
+  /** Delete the object, with its UID as a precondition. The finalizer keeps it until the files are removed. */
+  | { type: "requestDeletion" }
+  /** Remove the cleanup finalizer, because there are no files to remove. */
+  | { type: "removeFinalizer" };
+
+export interface PersistentWorkspaceContext {
+  /** The status without the phase, which is the state. */
+  status: moves.WorkspaceFields;
+}
+
+/** The lifecycle of a PersistentWorkspace. It is bound to one Runtime Pod, and never to another. */
+export const persistentWorkspaceMachine = setup({
+  types: {
+    context: {} as PersistentWorkspaceContext,
+    events: {} as PersistentWorkspaceEvent,
+    emitted: {} as PersistentWorkspaceEffect,
+    tags: {} as "terminal",
+    transitionMeta: {} as TransitionMeta,
+  },
+  actions: {
+    addFinalizer: emit({ type: "addFinalizer" }),
+    requestDeletion: emit({ type: "requestDeletion" }),
+    removeFinalizer: emit({ type: "removeFinalizer" }),
+  },
+  guards: {
+    /** The Bound condition does not report this yet. */
+    waitReasonChanged: ({ context }, waiting: { reason: moves.UnboundReason; message: string }) =>
+      moves.conditionChanged(context.status, moves.unbound(waiting)),
+    /** The object has the cleanup finalizer, so it cannot be deleted before the agent cleans up. */
+    hasFinalizer: (_, { finalizer }: { finalizer: boolean }) => finalizer,
+    /** The number of active Runs differs from the stored status. */
+    usersChanged: ({ context }, { activeRuns }: { activeRuns: number }) => context.status.activeRuns !== activeRuns,
+    /** The workspace is marked as in use, or a Run ended after the recorded last use. */
+    wasUsed: ({ context }, { lastUsedTime }: { lastUsedTime: string }) =>
+      (context.status.activeRuns ?? 0) > 0 ||
+      (parseTime(lastUsedTime) ?? 0) > (parseTime(context.status.lastUsedTime) ?? 0),
+    /** The PodReady condition does not report this yet. */
+    readinessChanged: ({ context }, ready: moves.Readiness) =>
+      moves.conditionChanged(context.status, moves.podReadiness(context.status, ready)),
+    /** No Run has used the workspace for its TTL, and its cleanup policy is not Retain. */
+    unusedForTTL: (_, { hasElapsed, activeRuns, cleanupPolicy }: moves.Retention) =>
+      hasElapsed && activeRuns === 0 && cleanupPolicy !== "Retain",
+    /** The workspace has never had a Pod, so it has no files. */
+    neverBound: ({ context }) => context.status.boundPodUID === undefined,
+  },
+}).createMachine({
+  id: "persistent-workspace",
+  description:
+    "A workspace is a directory on one Runtime Pod. It is bound only once, and its files are lost when that Pod is deleted.",
+  context: { status: {} },
+  initial: "Pending",
+  states: {
+    Pending: {
+      description: "The workspace is not bound to a Pod yet. Runs that refer to it wait.",
+      on: {
+        DELETED: {
+          target: "Released",
+          actions: [
+            write(moves.release, { reason: "DeletionRequested", message: "deleted before it was bound" }),
+            "removeFinalizer",
+          ],
+          description: "The workspace was deleted before it was bound, so there are no files to clean up.",
+          meta: { writer: "controller", reason: "DeletionRequested" },
+        },
+        POD_FAILED: {
+          target: "Lost",
+          actions: [write(moves.lose, { reason: "PodStartFailed" }), "removeFinalizer"],
+          description: "The workspace's dedicated Pod cannot start, so the workspace is never bound.",
+          meta: { writer: "controller", reason: "PodStartFailed" },
+        },
+        BIND: [
+          {
+            guard: { type: "hasFinalizer", params: ({ event }) => event },
+            target: "Bound",
+            actions: write(moves.bind),
+            description: "The controller has chosen a Pod, and records its name and UID.",
+            meta: { writer: "controller", reason: "Bound" },
+          },
+          {
+            actions: "addFinalizer",
+            description:
+              "The controller has chosen a Pod, but must add the finalizer first. The next reconcile binds the workspace.",
+            meta: { writer: "controller" },
+          },
+        ],
+        WAIT: {
+          guard: { type: "waitReasonChanged", params: ({ event }) => event },
+          actions: write(moves.wait),
+          description: "No Pod is available to bind to. The status reports the reason.",
+          meta: { writer: "controller", reason: ["NoReadyRuntimePods", "RuntimeNotFound"] },
+        },
+      },
+    },
+    Bound: {
+      description:
+        "The workspace is bound to a Pod, which may or may not be ready. Runs that refer to the workspace run on that Pod.",
+      on: {
+        LOSE: {
+          target: "Lost",
+          actions: [write(moves.lose), "removeFinalizer"],
+          description:
+            "The Pod was deleted, or replaced by another Pod with the same name. The workspace is never bound again.",
+          meta: {
+            writer: "controller",
+            reason: ["BoundPodDeleted", "BoundPodReplaced", "BoundPodDeleting", "BoundPodFailed"],
+          },
+        },
+        DELETED: {
+          target: "Released",
+          actions: write(moves.release, { reason: "DeletionRequested", message: "the workspace is being deleted" }),
+          description:
+            "The workspace was deleted. Active Runs finish, new Runs cannot use it, and the agent then removes its files.",
+          meta: { writer: "controller", reason: "DeletionRequested" },
+        },
+        TTL_SEEN: {
+          guard: { type: "unusedForTTL", params: ({ event }) => event },
+          target: "Released",
+          actions: [write(moves.expire), "requestDeletion"],
+          description:
+            "The workspace has been unused for its TTL. The controller stops new Runs from using the workspace, and then deletes it.",
+          meta: { writer: "controller", reason: "TTLExpired" },
+        },
+        USE: {
+          guard: { type: "usersChanged", params: ({ event }) => event },
+          actions: write(moves.use),
+          description: "Active Runs refer to the workspace.",
+          meta: { writer: "controller", reason: "ActiveRuns" },
+        },
+        UNUSED: {
+          guard: { type: "wasUsed", params: ({ event }) => event },
+          actions: write(moves.unused),
+          description: "The last active Run has finished. The workspace's TTL starts at that time.",
+          meta: { writer: "controller", reason: "Unused" },
+        },
+        POD_READY: {
+          guard: { type: "readinessChanged", params: { ready: true } },
+          actions: write(moves.setReadiness, { ready: true }),
+          description: "The bound Pod is ready again.",
+          meta: { writer: "controller", reason: "PodReady" },
+        },
+        POD_NOT_READY: {
+          guard: { type: "readinessChanged", params: ({ event }) => ({ ready: false, message: event.message }) },
+          actions: write(moves.setReadiness, { ready: false }),
+          description: "The bound Pod is not ready. The files still exist, so the workspace stays bound.",
+          meta: { writer: "controller", reason: "PodNotReady" },
+        },
+      },
+    },
+    Released: {
+      description:
+        "The workspace is being deleted, and new Runs cannot use it. The finalizer remains until the agent has removed the files.",
+      on: {
+        LOSE: {
+          target: "Lost",
+          actions: [write(moves.lose), "removeFinalizer"],
+          description: "The Pod was lost before its agent removed the files, so there is nothing left to clean up.",
+          meta: {
+            writer: "controller",
+            reason: ["BoundPodDeleted", "BoundPodReplaced", "BoundPodDeleting", "BoundPodFailed"],
+          },
+        },
+        USE: {
+          guard: { type: "usersChanged", params: ({ event }) => event },
+          actions: write(moves.use),
+          description: "Runs that were already using the workspace are still active.",
+          meta: { writer: "controller", reason: "ActiveRuns" },
+        },
+        UNUSED: {
+          guard: { type: "wasUsed", params: ({ event }) => event },
+          actions: write(moves.unused),
+          description: "The last active Run has finished, so the agent can remove the files.",
+          meta: { writer: "controller", reason: "Unused" },
+        },
+        NOT_DELETED: {
+          actions: "requestDeletion",
+          description:
+            "The workspace is marked as Released, but has not been deleted yet. The controller deletes it now.",
+          meta: { writer: "controller" },
+        },
+        FINALIZER_LEFT: {
+          guard: "neverBound",
+          actions: "removeFinalizer",
+          description: "The workspace was never bound and has no files, so the finalizer is removed.",
+          meta: { writer: "controller" },
+        },
+      },
+    },
+    Lost: {
+      tags: ["terminal"],
+      description:
+        "The Pod and the workspace's files are lost. The workspace is never bound again, and is deleted once it has been unused for its TTL.",
+      on: {
+        FINALIZER_LEFT: {
+          actions: "removeFinalizer",
+          description: "There are no files to remove, so the finalizer is removed.",
+          meta: { writer: "controller" },
+        },
+        USE: {
+          guard: { type: "usersChanged", params: ({ event }) => event },
+          actions: write(moves.use),
+          description:
+            "Runs still refer to the workspace. They are waiting for it, or their outcome has not been recorded yet.",
+          meta: { writer: "controller", reason: "ActiveRuns" },
+        },
+        UNUSED: {
+          guard: { type: "wasUsed", params: ({ event }) => event },
+          actions: write(moves.unused),
+          description:
+            "The last active Run has finished. The workspace's TTL starts at that time, as it does for a bound workspace.",
+          meta: { writer: "controller", reason: "Unused" },
+        },
+        TTL_SEEN: {
+          guard: { type: "unusedForTTL", params: ({ event }) => event },
+          actions: "requestDeletion",
+          description:
+            "The workspace has been unused for its TTL. The controller deletes the workspace, even though its Pod no longer exists.",
+          meta: { writer: "controller" },
+        },
+      },
+    },
+  },
+});
+
+export type PersistentWorkspaceSnapshot = SnapshotFrom<typeof persistentWorkspaceMachine>;
+
+/** Converts between the statechart's state and the stored status. A workspace without a status is new. */
+export const { restore: restorePersistentWorkspace, toStatus: persistentWorkspaceStatus } = stored(
+  persistentWorkspaceMachine,
+  PersistentWorkspaceStatus,
+  { phase: "Pending" },
+);

@@ -1,0 +1,118 @@
+/** The status updates of a PersistentWorkspace's transitions, as pure functions from the old fields to the new fields. */
+import { type ConditionState, findCondition, setCondition } from "#api/conditions.ts";
+import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
+import type { Reason } from "#api/reasons.ts";
+import { parseTime, timestamp } from "#util/time.ts";
+import { clip } from "../lib/text.ts";
+
+/** A workspace's status without its phase. */
+export type WorkspaceFields = Omit<PersistentWorkspaceStatus, "phase">;
+
+export type UnboundReason = Extract<Reason, "NoReadyRuntimePods" | "RuntimeNotFound">;
+export type LoseReason = Extract<
+  Reason,
+  "BoundPodDeleted" | "BoundPodReplaced" | "BoundPodDeleting" | "BoundPodFailed"
+>;
+type ReleaseReason = Extract<Reason, "TTLExpired" | "DeletionRequested">;
+export type Readiness = { readonly ready: true } | { readonly ready: false; readonly message: string };
+
+interface Why<R extends Reason> {
+  readonly reason: R;
+  readonly message: string;
+  readonly now: number;
+}
+
+/** Returns the condition for a workspace that has no Pod to bind to. */
+export function unbound({ reason, message }: { reason: UnboundReason; message: string }): ConditionState {
+  return { type: "Bound", status: "False", reason, message: clip(message) };
+}
+
+/** Returns the condition that reports whether the bound Pod is ready. */
+export function podReadiness(fields: WorkspaceFields, readiness: Readiness): ConditionState {
+  return readiness.ready
+    ? { type: "PodReady", status: "True", reason: "PodReady", message: `Pod ${fields.boundPod} is ready` }
+    : { type: "PodReady", status: "False", reason: "PodNotReady", message: clip(readiness.message) };
+}
+
+/** Returns whether setting the condition would change it. */
+export function conditionChanged(fields: WorkspaceFields, condition: ConditionState): boolean {
+  const old = findCondition(fields.conditions, condition.type);
+  return old?.status !== condition.status || old.reason !== condition.reason || old.message !== condition.message;
+}
+
+/** Records why the workspace is not bound. */
+export function wait(fields: WorkspaceFields, why: Why<UnboundReason>): WorkspaceFields {
+  const condition = unbound(why);
+  return { ...set(fields, condition, why.now), reason: why.reason, message: condition.message };
+}
+
+/** Records the Pod that holds the directory. */
+export function bind(
+  fields: WorkspaceFields,
+  to: { runtime: string; pod: string; podUID: string; path: string; now: number },
+): WorkspaceFields {
+  const { reason: _reason, message: _message, ...rest } = fields;
+  const { runtime, pod, podUID, path, now } = to;
+  const bound = { ...rest, runtime, boundPod: pod, boundPodUID: podUID, path, boundTime: timestamp(now) };
+  const condition = { type: "Bound", status: "True", reason: "Bound", message: `bound to Pod ${pod}` } as const;
+  return setReadiness(set(bound, condition, now), { ready: true, now });
+}
+
+/** Records that the files are lost. */
+export function lose(fields: WorkspaceFields, why: Why<LoseReason | "PodStartFailed">): WorkspaceFields {
+  const { reason, now } = why;
+  const message = clip(why.message);
+  const unbound = set(fields, { type: "Bound", status: "False", reason, message }, now);
+  return { ...set(unbound, { type: "PodReady", status: "False", reason, message }, now), reason, message };
+}
+
+/** Records that no new Run may claim the workspace. */
+export function release(fields: WorkspaceFields, why: Why<ReleaseReason>): WorkspaceFields {
+  return { ...fields, reason: why.reason, message: clip(why.message) };
+}
+
+/** The facts that determine how long a workspace is kept. */
+export interface Retention {
+  readonly ttlSeconds: number;
+  readonly cleanupPolicy: string;
+  readonly activeRuns: number;
+  /** Whether the TTL has elapsed since the binding and since the end of the latest Run. */
+  readonly hasElapsed: boolean;
+}
+
+/** Releases a workspace whose TTL has expired. */
+export function expire(
+  fields: WorkspaceFields,
+  { ttlSeconds, now }: { ttlSeconds: number; now: number },
+): WorkspaceFields {
+  return release(fields, { reason: "TTLExpired", message: `unused for ${ttlSeconds} s`, now });
+}
+
+/** Records how many Runs use the workspace. */
+export function use(fields: WorkspaceFields, { activeRuns, now }: { activeRuns: number; now: number }) {
+  // The count is in activeRuns. Repeating it here would change the message with every Run.
+  const message = "active Runs refer to the workspace";
+  const condition = { type: "InUse", status: "True", reason: "ActiveRuns", message } as const;
+  return { ...set(fields, condition, now), activeRuns };
+}
+
+/** Records that no Run uses the workspace. The time of the last use never decreases. */
+export function unused(fields: WorkspaceFields, last: { lastUsedTime: string; now: number }): WorkspaceFields {
+  const message = "no active Run refers to the workspace";
+  const condition = { type: "InUse", status: "False", reason: "Unused", message } as const;
+  const isLater = (parseTime(last.lastUsedTime) ?? 0) > (parseTime(fields.lastUsedTime) ?? 0);
+  return {
+    ...set(fields, condition, last.now),
+    activeRuns: 0,
+    ...(isLater && { lastUsedTime: last.lastUsedTime }),
+  };
+}
+
+/** Records the readiness of the workspace's Pod as a condition. */
+export function setReadiness(fields: WorkspaceFields, readiness: Readiness & { now: number }): WorkspaceFields {
+  return set(fields, podReadiness(fields, readiness), readiness.now);
+}
+
+function set(fields: WorkspaceFields, condition: ConditionState, now: number): WorkspaceFields {
+  return { ...fields, conditions: [...setCondition(fields.conditions, condition, now)] };
+}

@@ -1,0 +1,205 @@
+/** The status updates of a Run's transitions, as pure functions from the old fields to the new fields. */
+
+import { removeCondition, setCondition } from "#api/conditions.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { ChunkReport } from "#api/kinds/chunk.ts";
+import type { RunUsage } from "#api/kinds/limits.ts";
+import type { RunEndpoint, RunStatus } from "#api/kinds/run.ts";
+import type { Condition } from "#api/meta.ts";
+import type { Reason, RunFailureReason, WaitingReason } from "#api/reasons.ts";
+import { backoffAfter, type Retry, withExcused } from "#api/runs.ts";
+import { formatDuration } from "#util/duration.ts";
+import { parseTime, timestamp } from "#util/time.ts";
+import { clip } from "../lib/text.ts";
+
+/** A Run's status without its phase. */
+export type RunFields = Omit<RunStatus, "phase">;
+
+/** Attempts kept in `attempts[]` (the bound of the schema). */
+export const attemptHistory = 10;
+
+type Outputs = Readonly<Record<string, string>>;
+
+/** What a program leaves in the status, whether or not it succeeds. */
+interface Results {
+  readonly outputs?: Outputs;
+  readonly usage?: RunUsage;
+}
+
+interface Failure extends Results {
+  readonly reason: RunFailureReason;
+  readonly message: string;
+  readonly exitCode?: number;
+  readonly now: number;
+}
+
+/** Returns whether the Run has no backoff, or its backoff is over at `now`. */
+export function isDue(fields: RunFields, now: number): boolean {
+  return (parseTime(fields.nextAttemptTime) ?? 0) <= now;
+}
+
+/** Records why the Run is waiting, in its reason, its message and the condition Scheduled=False. */
+export function wait(fields: RunFields, why: { reason: WaitingReason; message: string; now: number }): RunFields {
+  const { reason, now } = why;
+  const message = clip(why.message);
+  const condition = { type: "Scheduled", status: "False", reason, message } as const;
+  return { ...fields, reason, message, conditions: [...setCondition(fields.conditions, condition, now)] };
+}
+
+/** Assigns a Pod. The epoch distinguishes this assignment from every earlier one. */
+export function assignTo(fields: RunFields, to: { pod: string; podUID: string }): RunFields {
+  const { nextAttemptTime: _, ...rest } = silent(fields);
+  return {
+    ...rest,
+    assignedPod: to.pod,
+    assignedPodUID: to.podUID,
+    assignmentEpoch: (fields.assignmentEpoch ?? 0) + 1,
+  };
+}
+
+/** Begins an attempt. */
+export function claim(fields: RunFields, { now }: { now: number }): RunFields {
+  return { ...fields, attempt: (fields.attempt ?? 0) + 1, startTime: timestamp(now) };
+}
+
+/** Returns the Run from Scheduled to Pending without using up an attempt. The epoch is kept, so that the next epoch is higher. */
+export function unassign(fields: RunFields, { reason, message }: { reason: Reason; message: string }): RunFields {
+  return { ...withoutAssignment(fields), reason, message: clip(message) };
+}
+
+/** Returns the Run to Pending. The attempt is added to the history, its outputs are dropped, and the next attempt is delayed. */
+export function retry(fields: RunFields, failure: Failure & { retry: Retry }): RunFields {
+  const { now, reason, exitCode } = failure;
+  const number = fields.attempt ?? 0;
+  const { startTime, exitCode: _, ...rest } = withoutAssignment(fields);
+  const ended = {
+    number,
+    ...(fields.assignedPod !== undefined && { pod: fields.assignedPod }),
+    reason,
+    ...(startTime !== undefined && { startTime }),
+    endTime: timestamp(now),
+    ...(exitCode !== undefined && { exitCode }),
+  };
+  const due = timestamp(now + backoffAfter(failure.retry, number));
+  const attempts = [...(fields.attempts ?? []), ended].slice(-attemptHistory);
+  const { maxAttempts } = withExcused(failure.retry, fields, reason);
+  const message = `attempt ${number} of ${maxAttempts} failed (${reason}: ${failure.message}); the next attempt starts after ${due}`;
+  return wait({ ...rest, attempts, nextAttemptTime: due }, { reason: "BackingOff", message, now });
+}
+
+/** Records the endpoint at which the Run accepts requests. */
+export function serve(fields: RunFields, at: { endpoint: RunEndpoint; now: number }): RunFields {
+  const message = "accepting requests";
+  const ready = { type: "Ready", status: "True", reason: "Serving", message } as const;
+  const { snapshot: _, ...rest } = silent(fields);
+  return { ...rest, endpoint: at.endpoint, conditions: [...setCondition(rest.conditions, ready, at.now)] };
+}
+
+/** Records that the Run accepts no new requests. */
+export function finalize(fields: RunFields, asked: { message: string; now: number }): RunFields {
+  const ready = { type: "Ready", status: "False", reason: "Finalizing", message: clip(asked.message) } as const;
+  return { ...fields, conditions: [...setCondition(fields.conditions, ready, asked.now)] };
+}
+
+/** Releases the Pod of a session whose files are saved. */
+export function pause(fields: RunFields, { snapshot }: { snapshot: ArtifactRef }): RunFields {
+  const { endpoint: _endpoint, startTime: _startTime, conditions: _conditions, ...rest } = withoutAssignment(fields);
+  return { ...rest, snapshot };
+}
+
+/** Records why a session is still open. */
+export function failToPause(fields: RunFields, failure: { message: string; generation: number }): RunFields {
+  return { ...fields, reason: "PauseFailed", message: clip(failure.message), observedGeneration: failure.generation };
+}
+
+/** Records the generation at once, because the resume can fail before this status is written. */
+export function resume(fields: RunFields, { generation }: { generation: number }): RunFields {
+  return { ...silent(fields), observedGeneration: generation };
+}
+
+/** Returns a session to Paused, with the files that were saved when it was paused. */
+export function failToResume(fields: RunFields, { message }: { message: string }): RunFields {
+  const { startTime: _, ...rest } = withoutAssignment(fields);
+  return { ...rest, reason: "ResumeFailed", message: clip(message) };
+}
+
+/** Ends a Run that succeeded. */
+export function succeed(
+  fields: RunFields,
+  result: Results & { exitCode: number; artifactRefs?: ArtifactRef[]; chunk?: ChunkReport; now: number },
+): RunFields {
+  const { exitCode, artifactRefs, chunk, now } = result;
+  return {
+    ...ended(silent(fields), "True", "Completed", "the program exited with code 0", now),
+    exitCode,
+    ...written(result),
+    ...(artifactRefs !== undefined && artifactRefs.length > 0 && { artifactRefs }),
+    ...(chunk !== undefined && { chunk }),
+  };
+}
+
+/** Records what a running chunk of a Batch has finished. */
+export function checkpoint(fields: RunFields, { chunk }: { chunk: ChunkReport }): RunFields {
+  return { ...fields, chunk };
+}
+
+/** Ends a Run that failed permanently. */
+export function fail(fields: RunFields, failure: Failure): RunFields {
+  const { reason, exitCode, now } = failure;
+  const message = clip(failure.message);
+  return {
+    ...ended(silent(fields), "False", reason, message, now),
+    reason,
+    message,
+    ...(exitCode !== undefined && { exitCode }),
+    ...written(failure),
+  };
+}
+
+/** Ends a Run that was terminated on request. */
+export function cancel(fields: RunFields, asked: Results & { message: string; now: number }): RunFields {
+  const { now } = asked;
+  const message = clip(asked.message);
+  const done = ended(silent(fields), "False", "Cancelled", message, now);
+  return { ...done, reason: "Cancelled", message, ...written(asked) };
+}
+
+function written({ outputs = {}, usage }: Results): Pick<RunFields, "outputs" | "usage"> {
+  return { ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }), ...(usage && { usage }) };
+}
+
+/** Removes the waiting reason from the status. */
+function silent(fields: RunFields): RunFields {
+  const { reason: _reason, message: _message, conditions, ...rest } = fields;
+  const left = removeCondition(conditions, "Scheduled");
+  return left.length === 0 ? rest : { ...rest, conditions: [...left] };
+}
+
+function withoutAssignment(fields: RunFields): RunFields {
+  const { assignedPod: _pod, assignedPodUID: _uid, ...rest } = silent(fields);
+  return rest;
+}
+
+function ended(
+  fields: RunFields,
+  succeeded: Condition["status"],
+  reason: Reason,
+  message: string,
+  now: number,
+): RunFields {
+  const { nextAttemptTime: _, endpoint: _endpoint, snapshot: _snapshot, ...rest } = fields;
+  const start = parseTime(rest.startTime);
+  // A session or function that was accepting requests no longer does.
+  const first = setCondition(
+    removeCondition(rest.conditions, "Ready"),
+    { type: "Succeeded", status: succeeded, reason, message },
+    now,
+  );
+  return {
+    ...rest,
+    completionTime: timestamp(now),
+    // A Run that ended before its first claim, or between two attempts, has no current attempt to measure.
+    ...(start !== undefined && { duration: formatDuration(now - start) }),
+    conditions: [...setCondition(first, { type: "Finished", status: "True", reason, message }, now)],
+  };
+}

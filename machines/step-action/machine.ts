@@ -1,0 +1,188 @@
+import { type SnapshotFrom, setup } from "xstate";
+import { StepStatus } from "#api/kinds/workflow-run.ts";
+import { jsonEqual } from "#util/json.ts";
+import { timestamp } from "#util/time.ts";
+import { skipWaiting } from "../job/status.ts";
+import { flatten } from "../lib/flatten.ts";
+import type { TransitionMeta } from "../lib/meta.ts";
+import { stored } from "../lib/persist.ts";
+import { clip } from "../lib/text.ts";
+import { write } from "../lib/write.ts";
+import { newStep } from "../step/machine.ts";
+import { awaitsTurn, finished, type RetryEvent, type TurnEvent, turnGuards } from "../step/start.ts";
+import * as moves from "../step/status.ts";
+import { type ChainEvent, chainGuards, followsSteps } from "../work/chain.ts";
+import { cleanupGuards, pausesCleanup, type SuspensionEvent } from "../work/cleanup.ts";
+import { isActive } from "../work/derive.ts";
+
+/** The status of a step of an Action, as computed by its own statechart. */
+export type ActionStepStatus = NonNullable<StepStatus["steps"]>[number];
+
+/** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
+export type StepActionEvent =
+  | TurnEvent
+  | RetryEvent
+  /** The step is due. `steps` lists the names of the Action's steps in order. */
+  | { type: "DUE"; steps: readonly string[]; now: number }
+  /** The steps of the Action, as computed by their statecharts. */
+  | { type: "STEPS"; steps: readonly ActionStepStatus[] }
+  | ChainEvent
+  | SuspensionEvent
+  /** The step exceeded its timeout. */
+  | { type: "TIME_OUT"; message: string; now: number }
+  /** The step must stop. */
+  | { type: "CANCEL" };
+
+export interface StepActionContext {
+  /** The status without the phase, which is the state. */
+  status: moves.StepFields;
+}
+
+const stepsOf = (fields: moves.StepFields): StepStatus[] => fields.steps ?? [];
+
+/** Lists the steps of the Action. */
+function start(fields: moves.StepFields, event: { steps: readonly string[]; now: number }): moves.StepFields {
+  return { ...fields, attempt: 1, startTime: timestamp(event.now), steps: event.steps.map(newStep) };
+}
+
+/** Records the Action's steps. */
+function setSteps(fields: moves.StepFields, { steps }: { steps: readonly ActionStepStatus[] }): moves.StepFields {
+  return { ...fields, steps: [...steps] };
+}
+
+/** Records the timeout, and starts the time for cleanup. */
+function timeOut(fields: moves.StepFields, { message, now }: { message: string; now: number }): moves.StepFields {
+  return { ...fields, reason: "Timeout", message: clip(message), stopTime: timestamp(now) };
+}
+
+/** Ends a step that timed out. The Action's remaining steps never start. */
+function failTimedOut(fields: moves.StepFields, when: moves.RunEnd & { continued?: boolean }): moves.StepFields {
+  const { stopTime: _time, pauseTime: _pause, ...rest } = fields;
+  const why = { ...when, reason: "Timeout", message: fields.message ?? "" } as const;
+  return moves.fail({ ...rest, steps: skipWaiting(stepsOf(fields), why) }, why);
+}
+
+/** Ends a step that the workflow cancelled. */
+function cancel(fields: moves.StepFields, when: moves.RunEnd): moves.StepFields {
+  const why = { reason: "StepFailed", message: "the step that uses the Action was stopped", now: when.now } as const;
+  return {
+    ...moves.cancel(fields, { ...when, message: "the step was cancelled because its job was stopping" }),
+    steps: skipWaiting(stepsOf(fields), why),
+  };
+}
+
+const chain = followsSteps(moves);
+
+/** The lifecycle of a step that uses an Action. The Action's steps run in order. */
+export const stepActionMachine = setup({
+  types: {
+    context: {} as StepActionContext,
+    events: {} as StepActionEvent,
+    tags: {} as "terminal",
+    transitionMeta: {} as TransitionMeta,
+  },
+  guards: {
+    ...chainGuards,
+    ...cleanupGuards,
+    ...turnGuards,
+    /** A step differs from the stored status. */
+    stepsChanged: ({ context }, { steps }: { steps: readonly ActionStepStatus[] }) =>
+      !jsonEqual(stepsOf(context.status), steps),
+    /** No step is active, and the timeout caused the stop. */
+    timedOut: ({ context }) => !stepsOf(context.status).some(isActive) && context.status.reason === "Timeout",
+  },
+}).createMachine({
+  id: "step-action",
+  description: "A step that uses an Action runs the Action's steps in order. Its phase is derived from their phases.",
+  context: { status: { name: "" } },
+  initial: "Waiting",
+  states: {
+    Waiting: {
+      description: "The step is waiting for its job to start, or for earlier steps to finish.",
+      on: {
+        TURN_SEEN: awaitsTurn,
+        DUE: {
+          target: "Running",
+          actions: write(start),
+          description: "The step starts. The Action's steps are added to the status.",
+          meta: { writer: "controller" },
+        },
+      },
+    },
+    Running: {
+      description: "The Action's steps are running in order.",
+      on: {
+        STEPS: {
+          guard: { type: "stepsChanged", params: ({ event }) => event },
+          actions: write(setSteps),
+          description: "The status of one of the Action's steps changed.",
+          meta: { writer: "controller" },
+        },
+        STEPS_FINISHED: chain.STEPS_FINISHED,
+        CANCEL: {
+          target: "Stopping",
+          description: "The workflow is stopping. The Action's running step is asked to stop.",
+          meta: { writer: "controller" },
+        },
+        TIME_OUT: {
+          target: "Stopping",
+          actions: write(timeOut),
+          description:
+            "The step exceeded its timeout. The Action's running step is asked to stop, and its cleanup steps can run.",
+          meta: { writer: "controller", reason: "Timeout" },
+        },
+        WORKSPACE_LOST: chain.WORKSPACE_LOST,
+      },
+    },
+    Stopping: {
+      description:
+        "The step is stopping. The Action's running step has been asked to stop, and cleanup steps can still run.",
+      on: {
+        STEPS: {
+          guard: { type: "stepsChanged", params: ({ event }) => event },
+          actions: write(setSteps),
+          description: "The status of one of the Action's steps changed.",
+          meta: { writer: "controller" },
+        },
+        STEPS_ENDED: [
+          {
+            guard: "timedOut",
+            target: "Failed",
+            actions: write(failTimedOut),
+            description: "The step timed out, and no running or cleanup steps remain.",
+            meta: { writer: "controller", reason: "Timeout" },
+          },
+          {
+            guard: "noStepIsActive",
+            target: "Cancelled",
+            actions: write(cancel),
+            description: "The step has stopped at the workflow's request, and no running or cleanup steps remain.",
+            meta: { writer: "controller", reason: "Cancelled" },
+          },
+        ],
+        SUSPENSION_SEEN: pausesCleanup<moves.StepFields>(),
+      },
+    },
+    ...flatten({
+      states: {
+        Finished: {
+          ...finished,
+          states: {
+            Succeeded: { tags: ["terminal"], description: "Every step of the Action succeeded." },
+            Failed: {
+              tags: ["terminal"],
+              description: "A step of the Action failed, or the Action could not start.",
+            },
+            Cancelled: { tags: ["terminal"], description: "The step was cancelled because the workflow was stopping." },
+            Skipped: { tags: ["terminal"], description: "The step did not run." },
+          },
+        },
+      },
+    }),
+  },
+});
+
+export type StepActionSnapshot = SnapshotFrom<typeof stepActionMachine>;
+
+/** Converts between the statechart's state and the stored status. */
+export const { restore: restoreStepAction, toStatus: stepActionStatus } = stored(stepActionMachine, StepStatus);

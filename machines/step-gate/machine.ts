@@ -1,0 +1,194 @@
+import { type SnapshotFrom, setup } from "xstate";
+import { StepStatus } from "#api/kinds/workflow-run.ts";
+import type { Reason } from "#api/reasons.ts";
+import { timestamp } from "#util/time.ts";
+import { flatten } from "../lib/flatten.ts";
+import type { TransitionMeta } from "../lib/meta.ts";
+import { stored } from "../lib/persist.ts";
+import { clip } from "../lib/text.ts";
+import { write } from "../lib/write.ts";
+import { awaitsTurn, finished, type RetryEvent, type TurnEvent, turnGuards } from "../step/start.ts";
+import * as moves from "../step/status.ts";
+import { failsToStart } from "../work/start.ts";
+
+/** The facts about a gate that has approvers. */
+interface Restriction {
+  readonly excludesSubmitter: boolean;
+  /** Whether everyone who submitted the run or changed its inputs was recorded. */
+  readonly authorsAreKnown: boolean;
+}
+
+/** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
+export type StepGateEvent =
+  | TurnEvent
+  | RetryEvent
+  /** The job has reached the gate. `deadline` is when the wait ends (RFC 3339), and `message` explains the wait. */
+  | { type: "DUE"; deadline?: string; message?: string; restriction?: Restriction; now: number }
+  /** The gate is due, but a value in its message does not exist. */
+  | { type: "CANNOT_START"; reason: moves.CannotStartReason; message: string; now: number }
+  /** The gate's duration has elapsed. `outputs` are the defaults. If one is missing, `message` names it instead. */
+  | { type: "DEADLINE_PASSED"; outputs?: Record<string, string>; message: string; now: number }
+  /** A Resume WorkflowAction selected the gate. `outputs` are its final outputs, and `user` is the verified approver. */
+  | { type: "RESUME"; outputs?: Record<string, string>; user?: string; now: number }
+  /** A Stop WorkflowAction selected the gate. `user` is its creator. */
+  | { type: "FAIL"; reason: "GateStopped"; message: string; user?: string; now: number }
+  /** The gate's job must stop. */
+  | { type: "CANCEL"; now: number };
+
+export interface StepGateContext {
+  /** The status without the phase, which is the state. */
+  status: moves.StepFields;
+}
+
+/** Starts waiting, and records what the gate is waiting for. */
+function wait(fields: moves.StepFields, event: Extract<StepGateEvent, { type: "DUE" }>): moves.StepFields {
+  const { deadline, message = "waiting to be resumed", restriction, now } = event;
+  const gate = { ...(deadline !== undefined && { deadline }), ...(restriction && { restricted: true }) };
+  return {
+    ...fields,
+    attempt: 1,
+    startTime: timestamp(now),
+    reason: "WaitsForResume" satisfies Reason,
+    message: clip(message),
+    ...(Object.keys(gate).length > 0 && { gate }),
+  };
+}
+
+/** Opens the gate, and records who approved it. */
+function approve(fields: moves.StepFields, event: Extract<StepGateEvent, { type: "RESUME" }>): moves.StepFields {
+  const opened = moves.succeed(fields, event);
+  return event.user ? { ...opened, gate: { ...fields.gate, approvedBy: event.user } } : opened;
+}
+
+/** Fails the gate, and records who rejected it. */
+function reject(fields: moves.StepFields, event: Extract<StepGateEvent, { type: "FAIL" }>): moves.StepFields {
+  const failed = moves.fail(fields, event);
+  return event.user ? { ...failed, gate: { ...fields.gate, rejectedBy: event.user } } : failed;
+}
+
+/** Fails the gate without its default outputs, which later steps could mistake for an answer. */
+function expire(fields: moves.StepFields, { now }: { now: number }): moves.StepFields {
+  return moves.fail(fields, {
+    reason: "ApprovalTimedOut",
+    message: "the gate was not approved before its deadline",
+    now,
+  });
+}
+
+/** The lifecycle of a gate, which is a step that waits for a Resume or for its deadline. */
+export const stepGateMachine = setup({
+  types: {
+    context: {} as StepGateContext,
+    events: {} as StepGateEvent,
+    tags: {} as "terminal",
+    transitionMeta: {} as TransitionMeta,
+  },
+  guards: {
+    ...turnGuards,
+    /** The gate excludes the users who submitted the run or changed its inputs, and one of them was not recorded. */
+    excludesUnknownUser: (_, { restriction }: { restriction?: Restriction }) =>
+      restriction?.excludesSubmitter === true && !restriction.authorsAreKnown,
+    /** The gate restricts who may approve it. */
+    hasApprovers: ({ context }) => context.status.gate?.restricted === true,
+    /** Every output of the gate has a default value. */
+    outputsHaveDefaults: (_, { outputs }: { outputs?: object }) => outputs !== undefined,
+  },
+}).createMachine({
+  id: "step-gate",
+  description: "A gate is a step that waits until it is resumed or its deadline passes.",
+  context: { status: { name: "" } },
+  initial: "Waiting",
+  states: {
+    Waiting: {
+      description: "The gate is waiting for its job to start, or for earlier steps to finish.",
+      on: {
+        TURN_SEEN: awaitsTurn,
+        CANNOT_START: failsToStart(moves.fail),
+        DUE: [
+          {
+            guard: { type: "excludesUnknownUser", params: ({ event }) => event },
+            target: "Failed",
+            actions: write(moves.fail, {
+              reason: "SubmitterUnknown",
+              message: "the gate has excludeSubmitter, but it is not known who submitted the run or changed its inputs",
+            }),
+            description: "No approval could be trusted, so the gate does not wait.",
+            meta: { writer: "controller", reason: "SubmitterUnknown" },
+          },
+          {
+            target: "Suspended",
+            actions: write(wait),
+            description: "The job has reached the gate, which can now be resumed or stopped.",
+            meta: { writer: "controller", reason: "WaitsForResume" },
+          },
+        ],
+      },
+    },
+    Suspended: {
+      description: "The gate is waiting for a Resume action, or for its deadline.",
+      on: {
+        RESUME: {
+          target: "Succeeded",
+          actions: write(approve),
+          description: "A Resume WorkflowAction selected the gate. Its outputs and its approver are recorded.",
+          meta: { writer: "controller" },
+        },
+        FAIL: {
+          target: "Failed",
+          actions: write(reject),
+          description: "A Stop WorkflowAction selected the gate.",
+          meta: { writer: "controller", reason: "GateStopped" },
+        },
+        CANCEL: {
+          target: "Cancelled",
+          actions: write(moves.cancel, { message: "the gate was cancelled because its job was stopping" }),
+          description: "The job is stopping. The gate has no processes to stop, so it is cancelled immediately.",
+          meta: { writer: "controller", reason: "Cancelled" },
+        },
+        DEADLINE_PASSED: [
+          {
+            guard: "hasApprovers",
+            target: "Failed",
+            actions: write(expire),
+            description: "A gate with approvers never opens automatically.",
+            meta: { writer: "controller", reason: "ApprovalTimedOut" },
+          },
+          {
+            guard: { type: "outputsHaveDefaults", params: ({ event }) => event },
+            target: "Succeeded",
+            actions: write(moves.succeed),
+            description: "The gate opens with the default values of its outputs.",
+            meta: { writer: "controller" },
+          },
+          {
+            target: "Failed",
+            actions: write(moves.fail, { reason: "InvalidOutputParameters" }),
+            description: "The deadline passed while an output had no value.",
+            meta: { writer: "controller", reason: "InvalidOutputParameters" },
+          },
+        ],
+      },
+    },
+    ...flatten({
+      states: {
+        Finished: {
+          ...finished,
+          states: {
+            Succeeded: { tags: ["terminal"], description: "The gate was resumed." },
+            Failed: {
+              tags: ["terminal"],
+              description: "The gate was stopped, was not approved in time, or could not start waiting.",
+            },
+            Cancelled: { tags: ["terminal"], description: "The gate was cancelled because its job was stopping." },
+            Skipped: { tags: ["terminal"], description: "The gate was skipped and never waited." },
+          },
+        },
+      },
+    }),
+  },
+});
+
+export type StepGateSnapshot = SnapshotFrom<typeof stepGateMachine>;
+
+/** Converts between the statechart's state and the stored status. */
+export const { restore: restoreStepGate, toStatus: stepGateStatus } = stored(stepGateMachine, StepStatus);

@@ -1,0 +1,114 @@
+/** Decides whether the next step of a job or an Action waits, is skipped or starts. */
+import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { write } from "../lib/write.ts";
+import { facts, type IfResult, ifGuards } from "../work/start.ts";
+import * as moves from "./status.ts";
+
+/**
+ * Which steps may run: all steps that are due, only the steps whose `if` is true even though the job must end, or none.
+ * As on GitHub, `if` is evaluated again for a running step, so a step with `always()` is not cancelled.
+ */
+export type Course = "continues" | "cleans up" | "ends";
+
+/** The surroundings of a step whose predecessors have all finished. */
+export interface Turn extends IfResult {
+  readonly job: Pick<JobStatus, "phase" | "reason"> & { readonly message: string };
+  readonly course: Course;
+  readonly isSuspended: boolean;
+  /** The parent has to end, and is notified later in this pass. */
+  readonly isAboutToEnd: boolean;
+  readonly isGate: boolean;
+  /** The first earlier step that did not succeed. */
+  readonly failedStep?: string;
+}
+
+export type TurnEvent =
+  /** All earlier steps have finished. */
+  { type: "TURN_SEEN" } & Turn;
+
+const isExcludedFromCleanup = ({ course, checksStatus, isGate }: Turn): boolean =>
+  course === "cleans up" && (!checksStatus || isGate);
+
+export const turnGuards = {
+  ...ifGuards,
+  /**
+   * The job is not running steps, the run is suspended, or the parent is about to end. In the last case, a step that would not
+   * run anyway is not held, so that a job that is effectively done keeps its own result.
+   */
+  jobIsHeldOrEnding: (_: unknown, turn: Turn) =>
+    (turn.job.phase !== "Running" && turn.job.phase !== "Stopping") ||
+    turn.course === "ends" ||
+    turn.isSuspended ||
+    (turn.isAboutToEnd && turn.value === true && !isExcludedFromCleanup(turn)),
+  /** The job is stopping, and the step is a gate or its `if` has no status function. */
+  isExcludedFromCleanup: (_: unknown, turn: Turn) => isExcludedFromCleanup(turn),
+  /** An earlier step did not succeed, and `if` has no status function. */
+  anEarlierStepFailed: (_: unknown, { failedStep, checksStatus }: Turn) => failedStep !== undefined && !checksStatus,
+};
+
+function skipWithJob(fields: moves.StepFields, { job, now }: Turn): moves.StepFields {
+  return moves.skip(fields, { reason: moves.skipReasonOf(job.reason), message: job.message, now });
+}
+
+function skipAfterFailure(fields: moves.StepFields, { failedStep, now }: Turn): moves.StepFields {
+  return moves.skip(fields, { reason: "StepFailed", message: `the earlier step ${failedStep} did not succeed`, now });
+}
+
+/** The branches of TURN_SEEN. The step may start if no branch applies. */
+export const awaitsTurn = [
+  {
+    guard: { type: "jobIsHeldOrEnding", params: facts<Turn> },
+    description: "No step starts while the run is suspended, or while the job is ending without cleanup.",
+    meta: { writer: "controller" },
+  },
+  {
+    guard: { type: "isExcludedFromCleanup", params: facts<Turn> },
+    target: "Skipped",
+    actions: write(skipWithJob),
+    description: "The job is stopping, and this is not a cleanup step.",
+    meta: { writer: "controller", reason: moves.skipReasons },
+  },
+  {
+    guard: { type: "anEarlierStepFailed", params: facts<Turn> },
+    target: "Skipped",
+    actions: write(skipAfterFailure),
+    description: "An earlier step did not succeed.",
+    meta: { writer: "controller", reason: "StepFailed" },
+  },
+  {
+    guard: { type: "ifIsFalse", params: facts<Turn> },
+    target: "Skipped",
+    actions: write(moves.skip, { reason: "ConditionNotMet" }),
+    description: "The `if` condition is false.",
+    meta: { writer: "controller", reason: "ConditionNotMet" },
+  },
+  {
+    guard: { type: "ifIsInvalid", params: facts<Turn> },
+    target: "Failed",
+    actions: write(moves.fail, { reason: "ExpressionFailed" }),
+    description: "The `if` condition cannot be evaluated.",
+    meta: { writer: "controller", reason: "ExpressionFailed" },
+  },
+] as const;
+
+export type RetryEvent =
+  /** The job's attempt has failed, and its `retry` setting allows another attempt. */
+  { type: "JOB_RETRIED" };
+
+function reset({ name }: moves.StepFields): moves.StepFields {
+  return { name };
+}
+
+/** The parent state of a step's terminal phases. */
+export const finished = {
+  description: "The step has finished in this attempt of its job.",
+  on: {
+    JOB_RETRIED: {
+      target: "Waiting",
+      actions: write(reset),
+      description:
+        "The job is retried, and the step's result is discarded. A Retry WorkflowAction instead removes the job's steps from the status until the job is ready again.",
+      meta: { writer: "controller", reopens: true },
+    },
+  },
+} as const;

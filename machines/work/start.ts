@@ -1,0 +1,47 @@
+/** The transitions that jobs and steps share: both wait for their turn, and may never start. */
+import type { Reason } from "#api/reasons.ts";
+import { write } from "../lib/write.ts";
+import { cannotStartReasons } from "../step/status.ts";
+
+/** The status update of a transition: the fields after an event. */
+export type Move<Fields, Event> = (fields: Fields, event: Event) => Fields;
+
+/** The explanation of an unsuccessful end. */
+export interface Why<Of extends Reason = Reason> {
+  readonly reason: Of;
+  readonly message: string;
+  readonly now: number;
+}
+
+/** Passes an event to a guard as its parameters. */
+export const facts = <Event>({ event }: { readonly event: Event }): Event => event;
+
+/** The result of evaluating `if`, which defaults to `success()`. */
+export interface IfResult {
+  /** Whether the expression calls a status function, such as `always()` or `failure()`. */
+  readonly checksStatus: boolean;
+  /** Absent if the expression cannot be evaluated. */
+  readonly value?: boolean;
+  /** Explains a value that is false or absent. */
+  readonly message: string;
+  readonly continued?: boolean;
+  readonly now: number;
+}
+
+export const ifGuards = {
+  /** The `if` condition is false. */
+  ifIsFalse: (_: unknown, { value }: IfResult) => value === false,
+  /** The `if` condition cannot be evaluated. */
+  ifIsInvalid: (_: unknown, { value }: IfResult) => value === undefined,
+};
+
+/** Returns the transition for a job or step whose inputs cannot be resolved. */
+export function failsToStart<Fields extends object>(fail: Move<Fields, Why<(typeof cannotStartReasons)[number]>>) {
+  return {
+    target: "Failed",
+    actions: write(fail),
+    description:
+      "The job or step cannot start, because a required value or artifact is missing, a newer job has displaced it, or the WorkflowRun's status is too large.",
+    meta: { writer: "controller", reason: cannotStartReasons },
+  } as const;
+}

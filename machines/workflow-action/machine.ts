@@ -1,0 +1,377 @@
+import { type SnapshotFrom, setup } from "xstate";
+import type { Cause } from "#api/causes.ts";
+import { setCondition } from "#api/conditions.ts";
+import { WorkflowActionStatus, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
+import type { Reason } from "#api/reasons.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { timestamp } from "#util/time.ts";
+import type { TransitionMeta } from "../lib/meta.ts";
+import { stored } from "../lib/persist.ts";
+import { clip } from "../lib/text.ts";
+import { write } from "../lib/write.ts";
+import * as facts from "./facts.ts";
+
+/** The reasons why a WorkflowAction is rejected. */
+export const actionFailureReasons = [
+  "WorkflowNotFound",
+  "WorkflowCompleted",
+  "WorkflowNotCompleted",
+  "NothingToResume",
+  "ApprovalDenied",
+  "NothingToStop",
+  "NothingToRetry",
+  "InvalidNodeFieldSelector",
+  "InvalidOutputParameters",
+  "InvalidInputs",
+  "UnsupportedAction",
+  "ArtifactMissing",
+  "NameCollision",
+  "ChildRefused",
+] as const satisfies readonly Reason[];
+export type ActionFailureReason = (typeof actionFailureReasons)[number];
+
+/** The workflow controller sends every event. `now` is milliseconds since the epoch. */
+export type WorkflowActionEvent =
+  /** The result of looking up spec.workflowRef. */
+  | ({ type: "TARGET_SEEN" } & facts.Target)
+  /** The archive did not respond. */
+  | { type: "ARCHIVE_UNAVAILABLE"; now: number }
+  /** The result of looking up spec.workflowRef in the archive. */
+  | ({ type: "ARCHIVE_SEEN" } & facts.Archived)
+  /** The requested action, and the phase of the run. */
+  | ({ type: "REQUEST_SEEN" } & facts.Request)
+  /** The options of a Retry, and what remains of the run's last attempt. */
+  | ({ type: "RETRY_REQUESTED" } & facts.Retry)
+  /** The nodeFieldSelector cannot be parsed. */
+  | { type: "SELECTOR_INVALID"; message: string; now: number }
+  /** The gates that a Stop selects. */
+  | ({ type: "STOP_REQUESTED" } & facts.Gates)
+  /** The gates that a Resume selects, and whether the run is suspended. */
+  | ({ type: "RESUME_REQUESTED" } & facts.Resume)
+  /** A Resume matches a gate that its user may not approve. */
+  | ({ type: "APPROVAL_DENIED" } & facts.Denial)
+  /** The outputs that a Resume would give its gates. */
+  | ({ type: "GATE_OUTPUTS_SEEN" } & facts.GateOutputs)
+  /** The Workflow cannot use the inputs of a Retry. */
+  | { type: "INPUTS_INVALID"; message: string; now: number }
+  /** The jobs that a Retry would run again. */
+  | ({ type: "RETRY_PLANNED" } & facts.Rerun)
+  /** The archived run exists in the cluster again, with this UID. */
+  | { type: "RUN_RECREATED"; name: string; uid: string; now: number }
+  /** The API server rejected the archived run or one of its children. */
+  | { type: "RUN_REFUSED"; message: string; now: number }
+  /** The requested change to the WorkflowRun is stored. */
+  | { type: "APPLY"; message: string; now: number }
+  /** One of the events above rejected the request, and the controller recorded that result. */
+  | { type: "REFUSE"; reason: ActionFailureReason; message: string; causes?: Cause[]; now: number };
+
+/** A WorkflowAction's status without its phase. */
+type ActionFields = Omit<WorkflowActionStatus, "phase">;
+
+export interface WorkflowActionContext {
+  /** The status without the phase, which is the state. */
+  status: ActionFields;
+}
+
+function ended(
+  fields: ActionFields,
+  end: { status: "True" | "False"; reason: Reason; message: string; causes?: Cause[]; now: number },
+): ActionFields {
+  const message = clip(end.message);
+  const { status, reason, now } = end;
+  const first = setCondition(fields.conditions, { type: "Succeeded", status, reason, message }, now);
+  const conditions = [...setCondition(first, { type: "Finished", status: "True", reason, message }, now)];
+  return {
+    ...fields,
+    reason,
+    message,
+    ...(end.causes && { causes: end.causes }),
+    completionTime: timestamp(now),
+    conditions,
+  };
+}
+
+function waitForArchive(fields: ActionFields): ActionFields {
+  // The database's error can name hosts and users, so only the controller's log has it.
+  return {
+    ...fields,
+    reason: "ArchiveUnavailable",
+    message: "the archive is unavailable; the controller keeps trying",
+  };
+}
+
+function recordRun(
+  { reason: _reason, message: _message, ...fields }: ActionFields,
+  { name, uid }: { name: string; uid: string },
+): ActionFields {
+  return { ...fields, resultingWorkflow: { name, uid } };
+}
+
+/** Creates the action of a transition that rejects the request. */
+function reject<Facts extends { readonly now: number }>(
+  reason: ActionFailureReason,
+  explain: (event: Facts) => string | { message: string; causes?: Cause[] } | undefined,
+) {
+  return write((fields: ActionFields, event: Facts) => {
+    const why = explain(event) ?? "";
+    return ended(fields, {
+      status: "False",
+      reason,
+      ...(typeof why === "string" ? { message: why } : why),
+      now: event.now,
+    });
+  });
+}
+
+/** The lifecycle of a WorkflowAction, which is a request that is processed once. */
+export const workflowActionMachine = setup({
+  types: {
+    context: {} as WorkflowActionContext,
+    events: {} as WorkflowActionEvent,
+    tags: {} as "terminal",
+    transitionMeta: {} as TransitionMeta,
+  },
+  guards: {
+    /** No run has that name, the run has a different UID, or the run is being deleted. A Retry with a UID looks in the archive instead. */
+    runNotFound: (_, target: facts.Target) => facts.whyNotFound(target) !== undefined && !facts.mayBeArchived(target),
+    /** The status does not report the outage yet. */
+    outageIsNew: ({ context }) => context.status.reason !== "ArchiveUnavailable",
+    /** The namespace's archive has no run with that name and UID. */
+    runNotArchived: (_, { isArchived }: facts.Archived) => !isArchived,
+    /** A run in the cluster has the name, and is not about to disappear. */
+    nameIsTaken: (_, archived: facts.Archived) => facts.whyNameTaken(archived) !== undefined,
+    /** The action has not recorded a resulting run. */
+    noRunRecorded: ({ context }) => context.status.resultingWorkflow === undefined,
+    /** This release does not implement spec.action. */
+    actionIsUnknown: (_, { verb }: facts.Request) => !workflowActionVerbs.some((each) => each === verb),
+    /** The run has ended, and the action is not a Retry. */
+    runEndedAndNotRetry: (_, { verb, phase }: facts.Request) => verb !== "Retry" && hasEnded(phase),
+    /** A job of another run started this run. */
+    runIsNested: (_, { parent }: facts.Retry) => parent !== undefined,
+    /** The run has neither succeeded nor failed. */
+    runHasNotEnded: (_, { phase }: facts.Retry) => !hasEnded(phase),
+    /** The run succeeded, and the Retry does not set both restartSuccessful and a selector. */
+    succeededAndNoRestart: (_, { phase, restartSuccessful, selector }: facts.Retry) =>
+      phase === "Succeeded" && !(restartSuccessful && selector !== ""),
+    /** The run never started, or the saved copy of its Workflow was deleted. */
+    runHasNoJobGraph: (_, { hasJobs, hasWorkflow }: facts.Retry) => !hasJobs || !hasWorkflow,
+    /** The request has a selector, which matches no waiting gate. */
+    selectorMatchesNoGate: (_, { selector, matching }: facts.Gates) => selector !== "" && matching.length === 0,
+    /** The run is not suspended, and no gate is waiting. */
+    nothingIsSuspended: (_, { suspended, waiting }: facts.Resume) => !suspended && waiting.length === 0,
+    /** The Resume has a selector, or it would neither continue the run nor open another gate. */
+    needsDeniedGate: (_, { selector, suspended, approvable }: facts.Denial) =>
+      selector !== "" || (!suspended && approvable === 0),
+    /** An output is missing, undeclared, not one of its options, or too large for the run's status. */
+    anOutputIsInvalid: (_, outputs: facts.GateOutputs) => facts.outputsProblem(outputs) !== undefined,
+    /** No job would run, and no output of the run uses a changed input. */
+    nothingWouldRerun: (_, { jobIds, changedInputs, outputsUseChangedInputs }: facts.Rerun) =>
+      jobIds.length === 0 && !(changedInputs.length > 0 && outputsUseChangedInputs),
+    /** A job that would run needs an artifact that no longer exists, or was never produced. */
+    anArtifactIsMissing: (_, { missingArtifact }: facts.Rerun) => missingArtifact !== undefined,
+    /** Changed inputs would make the run's status grow beyond its limit. */
+    inputsAreTooLarge: (_, { changedInputs, addedBytes, freeBytes }: facts.Rerun) =>
+      changedInputs.length > 0 && addedBytes > Math.max(freeBytes, 0),
+  },
+}).createMachine({
+  id: "workflow-action",
+  description: "A WorkflowAction is a request to the workflow controller, which processes it once.",
+  context: { status: {} },
+  initial: "Pending",
+  states: {
+    Pending: {
+      description:
+        "The workflow controller has not processed the WorkflowAction yet. This phase lasts for only one reconcile, unless a Retry needs the archive.",
+      on: {
+        TARGET_SEEN: {
+          guard: { type: "runNotFound", params: ({ event }) => event },
+          target: "Failed",
+          actions: reject("WorkflowNotFound", facts.whyNotFound),
+          description: "The WorkflowRun does not exist.",
+          meta: { writer: "controller", reason: "WorkflowNotFound" },
+        },
+        ARCHIVE_UNAVAILABLE: {
+          guard: "outageIsNew",
+          actions: write(waitForArchive),
+          description: "The archive is unavailable, so the controller tries again with backoff.",
+          meta: { writer: "controller", reason: "ArchiveUnavailable" },
+        },
+        ARCHIVE_SEEN: [
+          {
+            guard: { type: "runNotArchived", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("WorkflowNotFound", facts.notArchived),
+            description: "The WorkflowRun is not in the archive either.",
+            meta: { writer: "controller", reason: "WorkflowNotFound" },
+          },
+          {
+            guard: { type: "nameIsTaken", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("NameCollision", facts.whyNameTaken),
+            description: "The archived run cannot be recreated, because its name is in use.",
+            meta: { writer: "controller", reason: "NameCollision" },
+          },
+        ],
+        REQUEST_SEEN: [
+          {
+            guard: { type: "actionIsUnknown", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("UnsupportedAction", facts.unknownAction),
+            description: "The controller does not support the action.",
+            meta: { writer: "controller", reason: "UnsupportedAction" },
+          },
+          {
+            guard: { type: "runEndedAndNotRetry", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("WorkflowCompleted", facts.runEnded),
+            description: "Only a Retry applies to a run that has ended.",
+            meta: { writer: "controller", reason: "WorkflowCompleted" },
+          },
+        ],
+        RETRY_REQUESTED: [
+          {
+            guard: { type: "runIsNested", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("NothingToRetry", facts.nested),
+            description: "A nested run is retried through its parent.",
+            meta: { writer: "controller", reason: "NothingToRetry" },
+          },
+          {
+            guard: { type: "runHasNotEnded", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("WorkflowNotCompleted", facts.notEnded),
+            description: "Only a run that has ended can be retried.",
+            meta: { writer: "controller", reason: "WorkflowNotCompleted" },
+          },
+          {
+            guard: { type: "succeededAndNoRestart", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("NothingToRetry", facts.succeeded),
+            description: "The run succeeded, and the Retry selects no successful job.",
+            meta: { writer: "controller", reason: "NothingToRetry" },
+          },
+          {
+            guard: { type: "runHasNoJobGraph", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("NothingToRetry", facts.noGraph),
+            description: "The jobs of the run are not known.",
+            meta: { writer: "controller", reason: "NothingToRetry" },
+          },
+        ],
+        SELECTOR_INVALID: {
+          target: "Failed",
+          actions: write(ended, { status: "False", reason: "InvalidNodeFieldSelector" }),
+          description: "The nodeFieldSelector cannot be parsed.",
+          meta: { writer: "controller", reason: "InvalidNodeFieldSelector" },
+        },
+        STOP_REQUESTED: {
+          guard: { type: "selectorMatchesNoGate", params: ({ event }) => event },
+          target: "Failed",
+          actions: reject("NothingToStop", facts.noGate),
+          description: "The selector matches no gate to stop.",
+          meta: { writer: "controller", reason: "NothingToStop" },
+        },
+        RESUME_REQUESTED: [
+          {
+            guard: { type: "selectorMatchesNoGate", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("NothingToResume", facts.noGateToResume),
+            description: "The selector matches no gate to resume.",
+            meta: { writer: "controller", reason: "NothingToResume" },
+          },
+          {
+            guard: { type: "nothingIsSuspended", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("NothingToResume", facts.notSuspended),
+            description: "Neither the run nor a gate is waiting for a Resume.",
+            meta: { writer: "controller", reason: "NothingToResume" },
+          },
+        ],
+        APPROVAL_DENIED: {
+          guard: { type: "needsDeniedGate", params: ({ event }) => event },
+          target: "Failed",
+          actions: write(ended, { status: "False", reason: "ApprovalDenied" }),
+          description: "The user may not approve the gate, so no gate opens.",
+          meta: { writer: "controller", reason: "ApprovalDenied" },
+        },
+        GATE_OUTPUTS_SEEN: {
+          guard: { type: "anOutputIsInvalid", params: ({ event }) => event },
+          target: "Failed",
+          actions: reject("InvalidOutputParameters", facts.outputsProblem),
+          description: "A gate cannot accept its outputs, so no gate opens.",
+          meta: { writer: "controller", reason: "InvalidOutputParameters" },
+        },
+        INPUTS_INVALID: {
+          target: "Failed",
+          actions: write(ended, { status: "False", reason: "InvalidInputs" }),
+          description: "The Workflow cannot use the inputs of the Retry.",
+          meta: { writer: "controller", reason: "InvalidInputs" },
+        },
+        RETRY_PLANNED: [
+          {
+            guard: { type: "nothingWouldRerun", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("NothingToRetry", facts.noJob),
+            description: "Another attempt would change nothing.",
+            meta: { writer: "controller", reason: "NothingToRetry" },
+          },
+          {
+            guard: { type: "anArtifactIsMissing", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("ArtifactMissing", facts.noArtifact),
+            description: "A job cannot run again without an artifact.",
+            meta: { writer: "controller", reason: "ArtifactMissing" },
+          },
+          {
+            guard: { type: "inputsAreTooLarge", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("InvalidInputs", facts.tooLarge),
+            description: "The new inputs do not fit in the run's status.",
+            meta: { writer: "controller", reason: "InvalidInputs" },
+          },
+        ],
+        RUN_RECREATED: {
+          guard: "noRunRecorded",
+          actions: write(recordRun),
+          description:
+            "The controller has recreated the archived run. The action now targets that run, and never creates another.",
+          meta: { writer: "controller" },
+        },
+        RUN_REFUSED: {
+          target: "Failed",
+          actions: write(ended, { status: "False", reason: "ChildRefused" }),
+          description: "The API server does not accept the archived run, for example because of a quota.",
+          meta: { writer: "controller", reason: "ChildRefused" },
+        },
+        APPLY: {
+          target: "Succeeded",
+          actions: write(ended, { status: "True", reason: "ActionApplied" }),
+          description:
+            "No earlier event rejected the request, so the controller applied it and stored the WorkflowRun.",
+          meta: { writer: "controller", reason: "ActionApplied" },
+        },
+        REFUSE: {
+          target: "Failed",
+          actions: write(ended, { status: "False" }),
+          description:
+            "The controller publishes a rejection that an earlier event decided. A recorded result is never decided again.",
+          meta: { writer: "controller", reason: actionFailureReasons },
+        },
+      },
+    },
+    Succeeded: { tags: ["terminal"], description: "The WorkflowRun is in the requested state." },
+    Failed: {
+      tags: ["terminal"],
+      description: "The request was rejected. The reason explains why, and the message suggests what to do instead.",
+    },
+  },
+});
+
+export type WorkflowActionSnapshot = SnapshotFrom<typeof workflowActionMachine>;
+
+/** Converts between the statechart's state and the stored status. A WorkflowAction without a status is new. */
+export const { restore: restoreWorkflowAction, toStatus: workflowActionStatus } = stored(
+  workflowActionMachine,
+  WorkflowActionStatus,
+  { phase: "Pending" },
+);

@@ -1,0 +1,80 @@
+import type { ActionHistoryEntry, AppliedAction, JobStatus, Trigger } from "#api/kinds/workflow-run.ts";
+import type { OutputsFailedReason } from "../job/status.ts";
+import type { ParentEnding } from "./parent.ts";
+import type * as moves from "./status.ts";
+
+/** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
+export type WorkflowRunEvent =
+  /** The workflow references templates, and their snapshot does not exist yet. `name` is the name for the snapshot. */
+  | { type: "FREEZE"; name: string }
+  /** The graph is known. `jobs` lists the job IDs, and `snapshotRef` names the snapshot, if there is one. */
+  | {
+      type: "START";
+      jobs: readonly string[];
+      snapshotRef?: string;
+      displayName?: string;
+      trigger?: Trigger;
+      now: number;
+    }
+  /** The workflow is invalid, or refers to something that does not exist. */
+  | { type: "INVALID"; reason: moves.InvalidReason; message: string; now: number }
+  /** The updated jobs and concurrency group entries, as computed by their statecharts. */
+  | ({ type: "JOBS" } & moves.Members)
+  /** Derived: every job succeeded (see derive.ts). `outputs` are the run's outputs. */
+  | { type: "JOBS_SUCCEEDED"; outputs?: Record<string, string>; now: number }
+  /** Every job succeeded, but an output of the run has no value or is too large. */
+  | {
+      type: "OUTPUTS_FAILED";
+      reason: OutputsFailedReason;
+      message: string;
+      outputs?: Record<string, string>;
+      now: number;
+    }
+  /** Derived: every job finished, and at least one did not succeed. */
+  | { type: "JOB_FAILED"; outputs?: Record<string, string>; now: number }
+  /** Derived: the run is stopping, and every job has ended. */
+  | { type: "JOBS_ENDED"; outputs?: Record<string, string>; now: number }
+  /** The job that started this nested run is stopping, or no longer waits for the run. */
+  | ({ type: "PARENT_ENDING" } & ParentEnding)
+  /** The run's membership in its concurrency group was cancelled. */
+  | { type: "SUPERSEDED"; message: string; now: number }
+  /** The run exceeded spec.timeout. */
+  | { type: "TIME_OUT"; message: string; now: number }
+  /** A stop was requested, and cleanup jobs can still run. `bySpec` is true if the request came from spec.shutdown. */
+  | { type: "STOP"; message: string; bySpec?: true; now: number }
+  /** Immediate termination was requested. */
+  | { type: "TERMINATE"; message: string; outputs?: Record<string, string>; bySpec?: true; now: number }
+  /** A suspend was requested, so nothing new may start. */
+  | { type: "SUSPEND"; now: number }
+  /** A resume was requested. */
+  | { type: "RESUME"; now: number }
+  /** spec.suspend is true. `startupOnly` is set if the controller ignores later changes to the field. */
+  | { type: "SPEC_SUSPEND"; startupOnly?: boolean; now: number }
+  /** spec.suspend is not true. */
+  | { type: "SPEC_RESUME"; now: number }
+  /**
+   * A finished run is retried. `jobs` includes a new attempt of each job that reruns. `inputs` is set if the inputs changed.
+   * `suspend` and `shutdown` are the current values in the spec.
+   */
+  | {
+      type: "RETRY";
+      jobs: Record<string, JobStatus>;
+      inputs?: Record<string, unknown>;
+      displayName?: string;
+      trigger?: Trigger;
+      suspend?: boolean;
+      shutdown?: moves.Shutdown;
+      now: number;
+    }
+  /** The results of the WorkflowActions that this reconcile processed, to be stored together with their effects. */
+  | { type: "RECORD_ACTIONS"; records: readonly AppliedAction[]; history?: readonly ActionHistoryEntry[] }
+  /** A live read has confirmed that these WorkflowActions have their status written or were deleted. */
+  | { type: "FORGET_ACTIONS"; uids: readonly string[] }
+  /** A running job is waiting for its workspace. */
+  | { type: "WORKSPACE_WAITS"; reason?: "RuntimeNotFound"; message: string; now: number }
+  /** No running job is waiting for its workspace any longer. */
+  | { type: "WORKSPACE_READY"; now: number };
+
+export type WorkflowRunEffect =
+  /** Create the snapshot of the referenced templates. */
+  { type: "createSnapshot"; name: string };

@@ -1,0 +1,328 @@
+/** The status updates of a WorkflowRun's transitions, as pure functions from the old fields to the new fields. */
+
+import { type ConditionState, findCondition, setCondition } from "#api/conditions.ts";
+import type {
+  ActionHistoryEntry,
+  AppliedAction,
+  ConcurrencyStatus,
+  JobStatus,
+  Trigger,
+  WorkflowRunStatus,
+} from "#api/kinds/workflow-run.ts";
+import type { Condition } from "#api/meta.ts";
+import type { Reason } from "#api/reasons.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { jobResultsOf, waitOf } from "#api/workflow-summary.ts";
+import { jsonEqual } from "#util/json.ts";
+import { parseTime, timestamp } from "#util/time.ts";
+import { jobMachine, jobStatus, newJob, restoreJob } from "../job/machine.ts";
+import { type CancelReason, cancelReasons } from "../job/status.ts";
+import { step } from "../lib/settle.ts";
+import { clip, notSucceeded } from "../lib/text.ts";
+import { cannotStartReasons } from "../step/status.ts";
+import { failsRun, isBad, progressOf } from "../work/derive.ts";
+import { addToActionHistory } from "./action-history.ts";
+
+/** A WorkflowRun's status without its phase. */
+export type WorkflowRunFields = Omit<WorkflowRunStatus, "phase">;
+
+type Jobs = Record<string, JobStatus>;
+
+/** The reasons why a WorkflowRun cannot start. */
+export const invalidReasons = [
+  "InvalidWorkflow",
+  "WorkflowNotFound",
+  "NameCollision",
+] as const satisfies readonly Reason[];
+export type InvalidReason = (typeof invalidReasons)[number];
+
+/** The end time of a run, and the outputs that its jobs wrote until then. */
+interface End {
+  readonly outputs?: Readonly<Record<string, string>>;
+  readonly now: number;
+}
+
+interface Why extends End {
+  readonly reason: Reason;
+  readonly message: string;
+}
+
+/** Lists the jobs and begins the first attempt. */
+export function start(
+  fields: WorkflowRunFields,
+  begin: { jobs: readonly string[]; snapshotRef?: string; displayName?: string; trigger?: Trigger; now: number },
+): WorkflowRunFields {
+  const { snapshotRef, displayName, trigger, now } = begin;
+  const jobs = Object.fromEntries(begin.jobs.map((id) => [id, newJob()]));
+  return {
+    ...fields,
+    attempt: fields.attempt ?? 1,
+    ...(displayName && { displayName: clip(displayName, 256) }),
+    ...(trigger && { trigger }),
+    ...(snapshotRef !== undefined && { snapshotRef: { name: snapshotRef } }),
+    startTime: timestamp(now),
+    jobs,
+    progress: progressOf(jobs),
+  };
+}
+
+/** The parts of the status that have separate statecharts. */
+export interface Members {
+  readonly jobs: Jobs;
+  readonly concurrency?: ConcurrencyStatus[];
+}
+
+/** Whether {@link setJobs} would change anything. */
+export function jobsChanged(fields: WorkflowRunFields, { jobs, concurrency = [] }: Members): boolean {
+  return !jsonEqual(fields.jobs ?? {}, jobs) || !jsonEqual(fields.concurrency ?? [], concurrency);
+}
+
+export function setJobs(
+  { concurrency: _, ...fields }: WorkflowRunFields,
+  { jobs, concurrency = [] }: Members,
+): WorkflowRunFields {
+  return summarized({ ...fields, jobs, progress: progressOf(jobs), ...(concurrency.length > 0 && { concurrency }) });
+}
+
+/** Updates the fields that summarize the jobs and the conditions for lists. */
+function summarized({ jobResults: _results, waiting: _waiting, ...fields }: WorkflowRunFields): WorkflowRunFields {
+  const [jobResults, wait] = [jobResultsOf(fields.jobs ?? {}), waitOf(fields)];
+  return {
+    ...fields,
+    ...(jobResults && { jobResults }),
+    ...(wait && { waiting: { ...wait, message: clip(wait.message) } }),
+  };
+}
+
+export function succeed(fields: WorkflowRunFields, end: End): WorkflowRunFields {
+  return ended(fields, "True", { reason: "RunCompleted", message: "all jobs completed successfully", ...end });
+}
+
+/** Ends the run without success. Jobs that have not started never will. */
+export function fail(fields: WorkflowRunFields, why: Why): WorkflowRunFields {
+  const message = clip(why.message);
+  return { ...ended(skipRest(fields, { ...why, message }), "False", { ...why, message }), reason: why.reason, message };
+}
+
+/** Ends the run because a job failed. */
+export function failByJob(fields: WorkflowRunFields, when: End): WorkflowRunFields {
+  const why = whyBad(fields.jobs ?? {}) ?? { reason: "JobFailed", message: "a job did not succeed" };
+  return fail(fields, { ...why, ...when });
+}
+
+/** Returns why the run can no longer succeed, based on the first job that failed. Undefined if it can still succeed. */
+export function whyBad(
+  jobs: Readonly<Record<string, JobStatus>>,
+): { readonly reason: Reason; readonly message: string } | undefined {
+  const [id, job] = firstBad(jobs) ?? [];
+  if (job === undefined) return undefined;
+  return { reason: reasonOf(job.reason), message: notSucceeded(`job ${id}`, job) };
+}
+
+/** Starts stopping the run, and records the reason. */
+function stop(
+  fields: WorkflowRunFields,
+  { reason, message }: { reason: CancelReason; message: string },
+): WorkflowRunFields {
+  return { ...fields, reason, message: clip(message) };
+}
+
+/** Starts stopping a run that has timed out, and starts the time for its cleanup jobs. */
+export function timeOut(
+  fields: WorkflowRunFields,
+  { message, now }: { message: string; now: number },
+): WorkflowRunFields {
+  return { ...stop(fields, { reason: "TimedOut", message }), stopTime: timestamp(now) };
+}
+
+/** The reason that a run reports for each kind of shutdown. */
+const shutdownReasons = { Stop: "Stopped", Terminate: "Terminated" } as const;
+export type Shutdown = keyof typeof shutdownReasons;
+
+/** Records a shutdown request. An existing reason is kept, so a run that timed out still reports TimedOut. */
+export function shutDown(
+  fields: WorkflowRunFields,
+  { shutdown, message, bySpec }: { shutdown: Shutdown; message: string; bySpec?: true },
+): WorkflowRunFields {
+  const marked = { ...fields, shutdown, ...(bySpec && { observedSpecShutdown: shutdown }) };
+  if (fields.reason === "TimedOut" && shutdown === "Stop") return marked;
+  return stop(marked, { reason: shutdownReasons[shutdown], message });
+}
+
+/** Handles a shutdown request when there is nothing to wait for. */
+export function shutDownNow(
+  fields: WorkflowRunFields,
+  { shutdown, bySpec, ...end }: End & { shutdown: Shutdown; message: string; bySpec?: true },
+): WorkflowRunFields {
+  const marked = { ...fields, shutdown, ...(bySpec && { observedSpecShutdown: shutdown }) };
+  return fail(marked, { reason: shutdownReasons[shutdown], ...end });
+}
+
+/** Suspends the run, so that nothing new starts. */
+export function suspend(fields: WorkflowRunFields, { now }: { now: number }): WorkflowRunFields {
+  const message = "running steps continue, but nothing new starts";
+  return set({ ...fields, suspended: true }, { type: "Suspended", status: "True", reason: "Suspended", message }, now);
+}
+
+export function resume(fields: WorkflowRunFields, { now }: { now: number }): WorkflowRunFields {
+  const { suspended: _, ...rest } = fields;
+  return set(rest, { type: "Suspended", status: "False", reason: "Resumed", message: "the run was resumed" }, now);
+}
+
+/** Records the observed value of `spec.suspend`, and applies it. */
+export function followSpec(
+  fields: WorkflowRunFields,
+  { wanted, now }: { wanted: boolean; now: number },
+): WorkflowRunFields {
+  const noted = { ...fields, observedSpecSuspend: wanted };
+  if ((fields.suspended ?? false) === wanted) return noted;
+  return wanted ? suspend(noted, { now }) : resume(noted, { now });
+}
+
+/** Restarts the run with these jobs. The previous outcome is cleared, and the timeout restarts. */
+export function retry(
+  fields: WorkflowRunFields,
+  again: {
+    jobs: Jobs;
+    inputs?: Record<string, unknown>;
+    displayName?: string;
+    trigger?: Trigger;
+    suspend?: boolean;
+    shutdown?: Shutdown;
+    now: number;
+  },
+): WorkflowRunFields {
+  const { reason: _reason, message: _message, completionTime: _end, outputs: _outputs, ...left } = fields;
+  const { shutdown: _shutdown, suspended: _suspended, conditions, observedSpecShutdown: _spec, ...rest } = left;
+  const gone = new Set(["Succeeded", "Finished", "Suspended"]);
+  const kept = conditions?.filter(({ type }) => !gone.has(type)) ?? [];
+  const { jobs, inputs, displayName, trigger, suspend, shutdown, now } = again;
+  return summarized({
+    ...rest,
+    ...(inputs !== undefined && { inputs }),
+    ...(displayName !== undefined && { displayName: clip(displayName, 256) }),
+    ...(trigger && { trigger }),
+    attempt: (fields.attempt ?? 1) + 1,
+    startTime: timestamp(now),
+    jobs,
+    progress: progressOf(jobs),
+    ...(kept.length > 0 && { conditions: kept }),
+    // The values that are still in the spec applied to the previous attempt.
+    ...(suspend !== undefined && { observedSpecSuspend: suspend }),
+    ...(shutdown !== undefined && { observedSpecShutdown: shutdown }),
+  });
+}
+
+/** Records the results of WorkflowActions before their status is updated. */
+export function record(
+  fields: WorkflowRunFields,
+  { records, history = [] }: { records: readonly AppliedAction[]; history?: readonly ActionHistoryEntry[] },
+): WorkflowRunFields {
+  return {
+    ...history.reduce(addToActionHistory, fields),
+    appliedActions: [...(fields.appliedActions ?? []), ...records],
+  };
+}
+
+/** Returns whether {@link forgetActions} would remove any record. */
+export function hasRecordedAction(fields: WorkflowRunFields, uids: readonly string[]): boolean {
+  return fields.appliedActions?.some(({ uid }) => uids.includes(uid)) ?? false;
+}
+
+/** Removes the records of WorkflowActions that have been updated or deleted. */
+export function forgetActions(fields: WorkflowRunFields, { uids }: { uids: readonly string[] }): WorkflowRunFields {
+  const { appliedActions = [], ...rest } = fields;
+  const left = appliedActions.filter(({ uid }) => !uids.includes(uid));
+  return left.length === 0 ? rest : { ...rest, appliedActions: left };
+}
+
+/** Finishes stopping the run, and keeps the recorded reason. */
+export function stopped(fields: WorkflowRunFields, when: End): WorkflowRunFields {
+  const reason = cancelReasons.find((each) => each === fields.reason) ?? "TimedOut";
+  return fail(fields, { reason, message: fields.message ?? "", ...when });
+}
+
+export interface WorkspaceWait {
+  /** Set if a workspace is waiting for a Runtime that does not exist, instead of for a Pod. */
+  readonly reason?: "RuntimeNotFound";
+  readonly message: string;
+}
+
+/** Returns the condition for a run in which a job is waiting for its workspace. */
+export function workspaceWaits({ reason, message }: WorkspaceWait): ConditionState {
+  return { type: "WorkspaceReady", status: "False", reason: reason ?? "WorkspaceCapacity", message: clip(message) };
+}
+
+const workspaceReady = {
+  type: "WorkspaceReady",
+  status: "True",
+  reason: "WorkspaceAvailable",
+  message: "the workspaces of all running jobs are available",
+} as const satisfies ConditionState;
+
+/** Records that a job is waiting for its workspace. */
+export function waitForWorkspace(fields: WorkflowRunFields, event: WorkspaceWait & { now: number }) {
+  return summarized(set(fields, workspaceWaits(event), event.now));
+}
+
+/** Records that no job is waiting for its workspace any longer. */
+export function endWaiting(fields: WorkflowRunFields, { now }: { now: number }): WorkflowRunFields {
+  return summarized(set(fields, workspaceReady, now));
+}
+
+/** Returns whether setting the condition would change it. */
+export function conditionChanged(fields: WorkflowRunFields, condition: ConditionState): boolean {
+  const old = findCondition(fields.conditions, condition.type);
+  return old?.status !== condition.status || old.reason !== condition.reason || old.message !== condition.message;
+}
+
+/** Whether the status reports that a job is waiting for its workspace. */
+export function isWaitingForWorkspace(fields: WorkflowRunFields): boolean {
+  return findCondition(fields.conditions, "WorkspaceReady")?.status === "False";
+}
+
+function set(fields: WorkflowRunFields, condition: ConditionState, now: number): WorkflowRunFields {
+  return { ...fields, conditions: [...setCondition(fields.conditions, condition, now)] };
+}
+
+function ended(
+  { concurrency: _, waiting: _waiting, stopTime: _time, ...fields }: WorkflowRunFields,
+  succeeded: Condition["status"],
+  why: Why,
+): WorkflowRunFields {
+  const { reason, message, now, outputs = {} } = why;
+  // No job is waiting for its workspace any longer.
+  const conditions = fields.conditions?.filter((each) => each.type !== "WorkspaceReady" || each.status === "True");
+  const rest = {
+    ...fields,
+    ...(conditions !== undefined && { conditions }),
+    ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }),
+  };
+  const first = set(rest, { type: "Succeeded", status: succeeded, reason, message }, now);
+  return set({ ...first, completionTime: timestamp(now) }, { type: "Finished", status: "True", reason, message }, now);
+}
+
+/** Job reasons that describe the run's failure better than JobFailed does. */
+function reasonOf(job: string | undefined): Reason {
+  return (["WorkspaceLost", ...cannotStartReasons] as const).find((reason) => reason === job) ?? "JobFailed";
+}
+
+function firstBad(jobs: Readonly<Jobs>): [string, JobStatus] | undefined {
+  const when = (job: JobStatus) => parseTime(job.completionTime) ?? Number.POSITIVE_INFINITY;
+  const all = Object.entries(jobs).filter(([, job]) => failsRun(job));
+  // A skipped job is a consequence, unless a Retry has fixed its cause.
+  const causes = all.filter(([, job]) => isBad(job));
+  return (causes.length > 0 ? causes : all).sort(([idA, a], [idB, b]) => when(a) - when(b) || (idA < idB ? -1 : 1))[0];
+}
+
+/** Skips the jobs that have not started, using their own statechart. */
+function skipRest(fields: WorkflowRunFields, why: Why): WorkflowRunFields {
+  const reason = cancelReasons.find((each) => each === why.reason);
+  const open = Object.entries(fields.jobs ?? {}).filter(([, job]) => !hasEnded(job.phase));
+  if (reason === undefined || open.length === 0) return fields;
+  const skipped = open.map(([id, job]) => {
+    const event = { type: "CANCEL", reason, message: why.message, now: why.now } as const;
+    return [id, jobStatus(step(jobMachine, restoreJob(job), event).snapshot)] as const;
+  });
+  return setJobs(fields, { jobs: { ...fields.jobs, ...Object.fromEntries(skipped) } });
+}
