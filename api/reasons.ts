@@ -170,6 +170,10 @@ const workspace = {
     "The bound Pod is not ready, but the workspace's files still exist.",
     "Wait until the Pod is ready again.",
   ],
+  ServiceCrashing: [
+    "A service in the workspace's dedicated Pod has exited at least twice, and is not ready.",
+    "See the message, which contains the exit code and usually the end of the service's log.",
+  ],
   ActiveRuns: ["Unfinished Runs refer to the workspace.", "No action is needed."],
   Unused: ["No unfinished Run refers to the workspace.", "No action is needed."],
   TTLExpired: ["The workspace was unused for its TTL and is being deleted.", "Create a new workspace."],

@@ -1,4 +1,4 @@
-/** Determines how far the dedicated Pod of an unbound workspace has got. */
+/** Determines why the dedicated Pod of a workspace is not ready. */
 
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -88,20 +88,32 @@ interface Problem {
   readonly isError?: true;
 }
 
-/** @param since when the kubelet began to start the Pod's containers */
-function problemOf(
-  { name, image, state, lastState, restartCount }: ContainerStatus,
-  since: number,
-): Problem | undefined {
-  const what =
-    name === podContainers.runtime ? "the job's container" : `the service ${name.slice(servicePrefix.length)}`;
-  const { reason = "", message = "" } = state?.waiting ?? {};
+/** Describes a service of a bound Pod that keeps exiting. Without a health check, a service is ready until it exits. */
+export function crashingService({ spec }: PersistentWorkspace, pod: Pod | undefined): string | undefined {
+  const names = spec.pod?.services?.map(({ name }) => servicePrefix + name) ?? [];
+  return pod?.status?.containerStatuses
+    ?.filter(({ name, ready }) => !ready && names.includes(name))
+    .flatMap((container) => describeCrash(container) ?? [])[0];
+}
+
+const describeContainer = (name: string): string =>
+  name === podContainers.runtime ? "the job's container" : `the service ${name.slice(servicePrefix.length)}`;
+
+/** Ignores the first exit, because a service may have started before another service that it needs. */
+function describeCrash({ name, state, lastState, restartCount }: ContainerStatus): string | undefined {
   const ended = state?.terminated ?? lastState?.terminated;
-  // A service may exit once because it started before another service that it needs.
-  if (ended !== undefined && restartCount + (state?.running ? 0 : 1) >= 2) {
-    const output = ended.message ? `\n${ended.message.trim().slice(-700)}` : "";
-    return { deadline: 0, message: `${what} exited with code ${ended.exitCode} before it was ready${output}` };
-  }
+  if (ended === undefined || restartCount + (state?.running ? 0 : 1) < 2) return undefined;
+  const output = ended.message ? `\n${ended.message.trim().slice(-700)}` : "";
+  return `${describeContainer(name)} exited with code ${ended.exitCode} after a restart${output}`;
+}
+
+/** @param since when the kubelet began to start the Pod's containers */
+function problemOf(container: ContainerStatus, since: number): Problem | undefined {
+  const crash = describeCrash(container);
+  if (crash !== undefined) return { deadline: 0, message: crash };
+  const { name, image, state } = container;
+  const what = describeContainer(name);
+  const { reason = "", message = "" } = state?.waiting ?? {};
   if (/Err|Invalid|PullBackOff/.test(reason)) {
     const deadline = /^(ErrImagePull|ImagePullBackOff)$/.test(reason) ? since + pullErrorMs : 0;
     return { deadline, message: `${what} (${image}) cannot start: ${reason}: ${message}`, isError: true };

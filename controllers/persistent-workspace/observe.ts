@@ -11,7 +11,7 @@ import type { persistentWorkspaceMachine } from "#machines/persistent-workspace/
 import type { LoseReason, WorkspaceFields } from "#machines/persistent-workspace/status.ts";
 import { fnv1a32 } from "#util/hash.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import type { PodProgress } from "./dedicated-pod.ts";
+import { crashingService, type PodProgress } from "./dedicated-pod.ts";
 import { isOfRunningJob, maxGrowthWaitMs } from "./jobs.ts";
 
 export interface Seen {
@@ -99,10 +99,14 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
     return { lastUsedTime: timestamp(lastCompletion ?? now), now };
   },
   POD_READY: (seen, status) => (isPodReady(seen, status) ? { now: seen.now } : undefined),
-  POD_NOT_READY: (seen, status) =>
-    isPodReady(seen, status)
-      ? undefined
-      : { message: `Pod ${status.boundPod} is not ready; its files are still there`, now: seen.now },
+  POD_NOT_READY: (seen, status) => {
+    if (isPodReady(seen, status)) return undefined;
+    const { workspace, now } = seen;
+    const crash = crashingService(workspace, seen.podNamed(status.boundPod ?? ""));
+    return crash === undefined
+      ? { reason: "PodNotReady", message: `Pod ${status.boundPod} is not ready; its files are still there`, now }
+      : { reason: "ServiceCrashing", message: crash, now };
+  },
 };
 
 const hasFinalizer = (workspace: PersistentWorkspace) =>

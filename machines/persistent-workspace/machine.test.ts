@@ -122,10 +122,12 @@ test("a use that was never recorded still sets the time of the last use", () => 
 });
 
 test("a Pod that is merely not ready keeps the binding", () => {
-  const down = move(bound, { type: "POD_NOT_READY", message, now: t0 + 1000 });
+  const down = move(bound, { type: "POD_NOT_READY", reason: "PodNotReady", message, now: t0 + 1000 });
   expect(down.status).toMatchObject({ phase: "Bound", boundPodUID: "uid-a" });
   expect(down.status.conditions?.find(({ type }) => type === "PodReady")).toMatchObject({ status: "False", message });
-  expect(move(down.status, { type: "POD_NOT_READY", message, now: t0 + 2000 }).changed).toBe(false);
+  expect(move(down.status, { type: "POD_NOT_READY", reason: "PodNotReady", message, now: t0 + 2000 }).changed).toBe(
+    false,
+  );
   expect(move(down.status, { type: "POD_READY", now: t0 + 3000 }).changed).toBe(true);
   expect(move(bound, { type: "POD_READY", now: t0 + 3000 }).changed).toBe(false);
 });

@@ -24,7 +24,7 @@ export type PersistentWorkspaceEvent =
   /** No active Run remains. `lastUsedTime` is the latest completionTime of the finished Runs (RFC 3339). */
   | { type: "UNUSED"; lastUsedTime: string; now: number }
   | { type: "POD_READY"; now: number }
-  | { type: "POD_NOT_READY"; message: string; now: number }
+  | { type: "POD_NOT_READY"; reason: moves.UnreadyReason; message: string; now: number }
   /** The deletion of the workspace has not been requested. */
   | { type: "NOT_DELETED" }
   /** The workspace has the cleanup finalizer. */
@@ -174,10 +174,10 @@ export const persistentWorkspaceMachine = setup({
           meta: { writer: "controller", reason: "PodReady" },
         },
         POD_NOT_READY: {
-          guard: { type: "readinessChanged", params: ({ event }) => ({ ready: false, message: event.message }) },
+          guard: { type: "readinessChanged", params: ({ event }) => ({ ...event, ready: false }) },
           actions: write(moves.setReadiness, { ready: false }),
           description: "The bound Pod is not ready. The files still exist, so the workspace stays bound.",
-          meta: { writer: "controller", reason: "PodNotReady" },
+          meta: { writer: "controller", reason: ["PodNotReady", "ServiceCrashing"] },
         },
       },
     },

@@ -14,7 +14,10 @@ export type LoseReason = Extract<
   "BoundPodDeleted" | "BoundPodReplaced" | "BoundPodDeleting" | "BoundPodFailed"
 >;
 type ReleaseReason = Extract<Reason, "TTLExpired" | "DeletionRequested">;
-export type Readiness = { readonly ready: true } | { readonly ready: false; readonly message: string };
+export type UnreadyReason = Extract<Reason, "PodNotReady" | "ServiceCrashing">;
+export type Readiness =
+  | { readonly ready: true }
+  | { readonly ready: false; readonly reason: UnreadyReason; readonly message: string };
 
 interface Why<R extends Reason> {
   readonly reason: R;
@@ -31,7 +34,7 @@ export function unbound({ reason, message }: { reason: UnboundReason; message: s
 export function podReadiness(fields: WorkspaceFields, readiness: Readiness): ConditionState {
   return readiness.ready
     ? { type: "PodReady", status: "True", reason: "PodReady", message: `Pod ${fields.boundPod} is ready` }
-    : { type: "PodReady", status: "False", reason: "PodNotReady", message: clip(readiness.message) };
+    : { type: "PodReady", status: "False", reason: readiness.reason, message: clip(readiness.message) };
 }
 
 /** Returns whether setting the condition would change it. */
@@ -58,11 +61,18 @@ export function bind(
   return setReadiness(set(bound, condition, now), { ready: true, now });
 }
 
-/** Records that the files are lost. */
+/** Returns how a service has exited, if that is why the bound Pod is not ready, or was not ready when it was lost. */
+export function serviceCrash({ conditions }: WorkspaceFields = {}): string | undefined {
+  const readiness = findCondition(conditions, "PodReady");
+  return readiness?.reason === "ServiceCrashing" ? readiness.message : undefined;
+}
+
+/** Records that the files are lost. The report of a crashing service is kept, because it explains why the Pod was removed. */
 export function lose(fields: WorkspaceFields, why: Why<LoseReason | "PodStartFailed">): WorkspaceFields {
   const { reason, now } = why;
   const message = clip(why.message);
   const unbound = set(fields, { type: "Bound", status: "False", reason, message }, now);
+  if (serviceCrash(fields) !== undefined) return { ...unbound, reason, message };
   return { ...set(unbound, { type: "PodReady", status: "False", reason, message }, now), reason, message };
 }
 

@@ -132,16 +132,20 @@ describe.runIf(ownCluster)("an isolated job", () => {
       native({
         forbidden: job({ container: "debian:bookworm-slim" }),
         exits: job({ services: { db } }),
+        // The Pod becomes ready before this service exits.
+        late: job({ services: { slow: { ...db, env: { DELAY: "12" } } } }),
         clash: job({ services: { a: db, b: db } }),
       }),
     );
     expect(ends(jobs), output).toEqual({
       forbidden: "PodStartFailed",
       exits: "PodStartFailed",
+      late: "PodStartFailed",
       clash: "ExpressionFailed",
     });
     expect(output).toMatch(/does not allow the image debian:bookworm-slim/);
     expect(output).toMatch(/the service db exited with code 2 .*set a password/s);
+    expect(jobs.late?.message).toMatch(/the service slow exited with code 2 .*set a password/s);
     expect(output).toMatch(/a and b both use port 6379/);
     const runtime = await adminClient().of(runtimes).get({ namespace, name: "ubuntu-latest" });
     expect(isTrue(runtime.status?.conditions, "Degraded")).toBe(false);

@@ -6,5 +6,5 @@ RUN apt-get update \
   && rm -rf /var/lib/apt/lists/* \
   && useradd --uid 65532 runner && echo 'runner ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/runner
 # Like the official images of databases, it needs a password, and switches to another user if it starts as root.
-CMD : "${PASSWORD:?set a password}"; cd /tmp; [ "$(id -u)" != 0 ] || as="setpriv --reuid=redis"; \
+CMD sleep "${DELAY:-0}"; : "${PASSWORD:?set a password}"; cd /tmp; [ "$(id -u)" != 0 ] || as="setpriv --reuid=redis"; \
   exec $as redis-server --requirepass "$PASSWORD" --port "${PORT:-6379}" --save ''

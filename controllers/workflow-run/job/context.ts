@@ -3,6 +3,7 @@ import type { ConcurrencyStatus, JobStatus } from "#api/kinds/workflow-run.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { type PassTime, passTime } from "#kube/pass-time.ts";
 import type { JobFields } from "#machines/job/status.ts";
+import { serviceCrash } from "#machines/persistent-workspace/status.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
 import { type EnvResult, evaluateEnv } from "#workflows/env.ts";
 import { type ContextValues, type Evaluated, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
@@ -133,9 +134,14 @@ export function workspaceNameOf(
 /** Returns why a job's files are unavailable, or undefined if they exist or the workspace is still being bound. */
 export function whyUnavailable(found: Found<PersistentWorkspace>): string | undefined {
   const phase = found.kind === "owned" ? (found.object.status?.phase ?? "Pending") : "Released";
-  if (phase === "Lost") return startFailure(found) ?? "the job's Pod was lost, along with its files";
-  return phase === "Released" ? "the job's files were deleted" : undefined;
+  if (phase !== "Lost") return phase === "Released" ? "the job's files were deleted" : undefined;
+  const crash = crashIn(found);
+  return startFailure(found) ?? `the job's Pod was lost, along with its files${crash ? `; ${crash}` : ""}`;
 }
+
+/** Returns how a service has exited, if it keeps crashing in the Pod of the workspace. */
+export const crashIn = (found: Found<PersistentWorkspace>): string | undefined =>
+  found.kind === "owned" ? serviceCrash(found.object.status) : undefined;
 
 /** Returns why a job that has no files yet needs another workspace. Its workspace can be older than a Runtime that isolates jobs. */
 export function whyReplaced(context: JobContext, found: Found<PersistentWorkspace>): string | undefined {

@@ -15,8 +15,10 @@ import { type Budget, stepBytes } from "../status/budget.ts";
 import { courseOf } from "../step/cleanup.ts";
 import { type ChainEnd, hasStopped, leftBehind, observeFinished } from "../step/observe-end.ts";
 import { neverClaimed } from "../step/observe-script.ts";
+import { stepRunners } from "../step/runners.ts";
 import { jobStepList } from "../step/scope.ts";
 import {
+  crashIn,
   headOf,
   type JobContext,
   jobTimeoutMs,
@@ -97,7 +99,7 @@ export const jobObservers: Observers<typeof jobMachine, StepsSeen> = {
   WORKSPACE_REFUSED(seen, job) {
     const { context, budget } = seen;
     const workspace = unusedWorkspace(seen, job);
-    const failure = workspace && startFailure(workspace.found);
+    const failure = (workspace && startFailure(workspace.found)) ?? crashAtStart(context, job);
     if (failure !== undefined)
       return { reason: "PodStartFailed", message: budget.fit(failure), ...continuedMarker(context), now: context.now };
     const refusal = observeRefusal(context, workspace, budget);
@@ -152,6 +154,15 @@ function unusedWorkspace({ context, stored }: JobSeen, job: JobFields): Requeste
   if (!isStored || hasFiles(context, job)) return undefined;
   const name = workspaceNameOf(context, job);
   return { name, found: context.seen.workspaces.get(name) ?? { kind: "absent" } };
+}
+
+/** Reports a crashing service until the job's own steps begin. After that, the service has time to recover. */
+function crashAtStart(context: JobContext, job: JobFields): string | undefined {
+  const crash = crashIn(workspaceOf(context, job));
+  if (crash === undefined) return undefined;
+  const setup = stepsOf(context.job).filter(({ work }) => stepRunners[work.kind]?.startsServices(context, work));
+  const ownSteps = job.steps?.filter((step) => !setup.some(({ name }) => name === step.name));
+  return ownSteps?.some((step) => wasUsed(context, step)) ? undefined : crash;
 }
 
 const hasFiles = (context: JobContext, { steps = [] }: JobFields): boolean =>

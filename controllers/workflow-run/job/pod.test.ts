@@ -1,13 +1,14 @@
-/** Jobs with a dedicated Pod, under the real controllers of workflows, workspaces and pools. No Pod ever starts. */
+/** Jobs with a dedicated Pod, under the real controllers of workflows, workspaces and pools. The tests write the status of Pods and Runs. */
 import { expect, onTestFinished, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
+import type { RunStatus } from "#api/kinds/run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { createPersistentWorkspace } from "#controllers/persistent-workspace/index.ts";
 import { reservationOf } from "#controllers/pods.ts";
 import { createRuntimePool } from "#controllers/runtime-pool/index.ts";
-import { replicaSets } from "#kube/builtin.ts";
+import { type ContainerStatus, pods, replicaSets } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { ResourceType } from "#kube/resource.ts";
@@ -62,7 +63,9 @@ async function start(rejection = "") {
       await plane.until(async () => {
         for (const run of (await client.of(runs).list({ namespace })).items) {
           if (run.spec.termination === undefined || run.status?.phase === "Cancelled") continue;
-          await client.of(runs).update({ ...run, status: { phase: "Cancelled", reason: "Cancelled" } }, "status");
+          await client
+            .of(runs)
+            .update({ ...run, status: { ...run.status, phase: "Cancelled", reason: "Cancelled" } }, "status");
         }
         await plane.settle();
         return hasEnded((await read())?.phase);
@@ -85,6 +88,65 @@ test.each<[string, Partial<JobSpec>, string]>([
   await plane.elapse(1000);
   expect((await plane.client.of(persistentWorkspaces).list({ namespace })).items).toEqual([]);
   expect(await reservations()).toEqual([]);
+});
+
+/** Starts a job whose Pod is ready, because its service has no health check. Its Runs pass through the given phases, one Run after another. */
+async function startWithService(phases: readonly RunStatus["phase"][]) {
+  const fixture = await start();
+  const { plane } = fixture;
+  const { client } = plane;
+  await fixture.submit({ services: { db: { image: "redis", ports: [6379] } } });
+  await plane.elapse(1000);
+  const set = (await client.of(replicaSets).list({ namespace })).items.find(reservationOf) ?? expect.fail("no Pod");
+  const { name, uid } = set.metadata;
+  const ownerReferences = [{ apiVersion: "apps/v1", kind: "ReplicaSet", name, uid, controller: true }];
+  const { metadata } = await plane.create(pods, {
+    metadata: { ...set.spec.template.metadata, name: "p", namespace, ownerReferences },
+    spec: set.spec.template.spec,
+  });
+  async function setService(service: Omit<ContainerStatus, "name">) {
+    const conditions = [{ type: "Ready", status: service.ready ? ("True" as const) : ("False" as const) }];
+    const status = { phase: "Running" as const, conditions, containerStatuses: [{ name: "service-db", ...service }] };
+    await client.of(pods).update({ ...(await client.of(pods).get(metadata)), status }, "status");
+    await plane.elapse(1000);
+  }
+  await setService({ ready: true, restartCount: 0, state: { running: {} } });
+  for (const phase of phases) {
+    const { items } = await client.of(runs).list({ namespace });
+    const run = items.find(({ status }) => status?.phase !== "Succeeded") ?? expect.fail("no Run");
+    const status = { phase, assignedPod: "p", assignedPodUID: metadata.uid, attempt: 1 };
+    await client.of(runs).update({ ...run, status }, "status");
+    await plane.elapse(1000);
+  }
+  const state = { terminated: { exitCode: 2, message: "set a password\n" } };
+  return { ...fixture, exitService: (restartCount: number) => setService({ ready: false, restartCount, state }) };
+}
+
+const success = ["Scheduled", "Running", "Succeeded"] as const;
+
+test.each<[string, readonly RunStatus["phase"][]]>([
+  ["no Run has been scheduled", []],
+  ["a Run is waiting for the service's port", ["Scheduled", "Running"]],
+  ["its first step is waiting for the Pod", success],
+])("a service that exits twice in a bound Pod fails the job if %s", async (_, phases) => {
+  const { exitService, read, endedJob } = await startWithService(phases);
+  await exitService(0);
+  expect((await read())?.jobs?.a?.phase).toBe("Running");
+  await exitService(1);
+  expect(await endedJob()).toMatchObject({
+    reason: "PodStartFailed",
+    message: "the service db exited with code 2 after a restart\nset a password",
+  });
+});
+
+test("a service that exits later in the job may recover, and is named as the cause if the Pod is removed", async () => {
+  const { plane, exitService, read, endedJob } = await startWithService([...success, ...success]);
+  await exitService(1);
+  expect((await read())?.jobs?.a?.phase).toBe("Running");
+  await plane.client.of(pods).delete({ name: "p", namespace });
+  const job = await endedJob();
+  expect(job).toMatchObject({ reason: "WorkspaceLost", message: expect.stringContaining("db exited with code 2") });
+  expect(job?.steps?.at(-1)?.message).toContain("set a password");
 });
 
 test("a job waits without a busy loop, and reports why, if the quota for ReplicaSets is used up", async () => {

@@ -10,7 +10,7 @@ export function courseOf(context: JobContext, job: JobStatus, action?: StepStatu
   const { isTerminating, hasPassed } = context;
   return decideCourse(action ?? job, {
     isTerminating,
-    hasFiles: () => whyUnavailable(workspaceOf(context, job)) === undefined,
+    hasFiles: () => job.reason !== "PodStartFailed" && whyUnavailable(workspaceOf(context, job)) === undefined,
     hasPassed,
   });
 }

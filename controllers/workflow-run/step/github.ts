@@ -23,6 +23,7 @@ import { ownValues, resultSoFar, stepEnv } from "./scope.ts";
 
 export const githubRunner: StepRunner = {
   runSpec: runnerRunSpec,
+  startsServices,
   services: servicesOf,
   report: reportOf,
   title: titleOf,
@@ -51,10 +52,11 @@ function runnerRunSpec(input: RunnerStep, work: GithubWork | BuiltInWork, runtim
 const inputsOf = (input: RunnerStep, work: GithubWork | BuiltInWork, withSecrets: boolean) =>
   work.kind === "github" ? githubInputs(input, work, withSecrets) : builtInInputs(input, work);
 
-const startsServices = ({ job }: JobContext, work: GithubWork | BuiltInWork): boolean =>
-  work.kind === "github"
+function startsServices({ job }: JobContext, work: GithubWork | BuiltInWork): boolean {
+  return work.kind === "github"
     ? work.step.phase === "setup" && job.github?.services !== undefined
     : work.task.phase === "setup";
+}
 
 /** The first Run of a job is built in the same pass as its workspace. */
 function hasServiceContainers(context: JobContext, runtimeName: string): boolean {

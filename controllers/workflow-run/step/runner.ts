@@ -31,6 +31,8 @@ export interface JobService {
 export interface StepRunner {
   /** Builds the spec of the Run from the statuses of this pass. */
   runSpec(input: RunnerStep, work: StepPlan["work"], runtimeName: string): BuiltSpec;
+  /** Whether the step starts services, or waits for the services of a dedicated Pod. */
+  startsServices(context: JobContext, work: StepPlan["work"]): boolean;
   /** Returns the services that the step would start. @throws Error if a service is invalid */
   services(input: RunnerStep, work: StepPlan["work"]): readonly JobService[];
   /** Evaluates the title of a step whose turn has come. Returns undefined if the title needs no evaluation. */

@@ -167,7 +167,9 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
           loss,
           deletion,
           ...usage(snapshot),
-          isPodReady(snapshot) ? { type: "POD_NOT_READY", message, now } : { type: "POD_READY", now },
+          isPodReady(snapshot)
+            ? { type: "POD_NOT_READY", reason: "PodNotReady", message, now }
+            : { type: "POD_READY", now },
         ],
         Released: (snapshot) => (statusOf(snapshot).boundPodUID === undefined ? [] : [loss, ...usage(snapshot)]),
         Lost: usage,

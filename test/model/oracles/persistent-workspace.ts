@@ -61,7 +61,7 @@ export const persistentWorkspaceOracle: Oracle = {
       POD_NOT_READY: (before, event) =>
         conditionChanged(before, "PodReady", {
           status: "False",
-          reason: "PodNotReady",
+          reason: field(event, "reason"),
           message: field(event, "message"),
         }),
     },

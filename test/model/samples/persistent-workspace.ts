@@ -36,7 +36,10 @@ export const persistentWorkspaceSamples: Samples<PersistentWorkspaceEvent> = {
     { type: "UNUSED", lastUsedTime: "2025-07-06T12:00:25.000000Z", now: at(32) },
   ],
   POD_READY: [{ type: "POD_READY", now: at(41) }],
-  POD_NOT_READY: [{ type: "POD_NOT_READY", message, now: at(40) }],
+  POD_NOT_READY: [
+    { type: "POD_NOT_READY", reason: "PodNotReady", message, now: at(40) },
+    { type: "POD_NOT_READY", reason: "ServiceCrashing", message, now: at(40) },
+  ],
   NOT_DELETED: [{ type: "NOT_DELETED" }],
   FINALIZER_LEFT: [{ type: "FINALIZER_LEFT" }],
 };

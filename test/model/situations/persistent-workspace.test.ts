@@ -69,7 +69,7 @@ const noPod =
 const waits = (message: string): Expected => ({ BIND: false, WAIT: { reason: "NoReadyRuntimePods", message, now } });
 const notReady: Expected = {
   POD_READY: false,
-  POD_NOT_READY: { message: "Pod a is not ready; its files are still there", now },
+  POD_NOT_READY: { reason: "PodNotReady", message: "Pod a is not ready; its files are still there", now },
 };
 const lost = (found: Pod | undefined, reason: LoseReason, text: string, others: Expected = {}) =>
   situation({ podNamed: () => found }, { LOSE: { reason, message: `Pod a ${text}`, now }, ...others });
