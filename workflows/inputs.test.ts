@@ -62,7 +62,11 @@ const refused: Record<string, { value: unknown; input: InputPlan }> = {
 };
 
 test.each(Object.entries(refused))("refused: %s", (_, { value, input }) => {
-  expect(convertInput(value, input)).toMatchObject({ ok: false, message: /./, advice: /\.$/ });
+  expect(convertInput(value, input)).toMatchObject({
+    ok: false,
+    message: expect.stringMatching(/./),
+    advice: expect.stringMatching(/\.$/),
+  });
 });
 
 test("converting a value again leaves it unchanged, as when a WorkflowRun passes it to a job", () => {

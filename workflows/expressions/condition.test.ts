@@ -94,6 +94,6 @@ test("errors in a value have the path of their string", () => {
   const succeeded = { ...values, needs: { n: { result: "success", outputs: {} } } };
   expect(evaluateValueTemplate(missing.value, succeeded)).toMatchObject({
     ok: false,
-    message: /needs\.n\.outputs has no "x"/,
+    message: expect.stringMatching(/needs\.n\.outputs has no "x"/),
   });
 });

@@ -125,7 +125,7 @@ test("changes to spec.suspend are honored as deprecated, with a warning and a me
   expect(warned[0]).toMatchObject({
     kind: "WorkflowRun",
     type: "Warning",
-    message: /WorkflowAction with Suspend or Resume/,
+    message: expect.stringMatching(/WorkflowAction with Suspend or Resume/),
   });
   expect(world.tally.metrics("k_").at(-1)?.samples).toEqual([{ labels: { field: "spec.suspend" }, value: 2 }]);
 });
