@@ -1,0 +1,54 @@
+import type { BlockTest } from "../blocks.ts";
+import { apply, expression, job, workflowRun } from "./manifests.ts";
+
+/** Starts a WorkflowRun that waits at the gate `deploy/approve`. */
+const waitingRun = (name: string): string => `
+  ${apply(workflowRun(name, { deploy: job({ name: "approve", suspend: { outputs: { answer: {} } } }, { name: "say", run: "echo ok=$OK", env: { OK: expression("steps.approve.outputs.answer") } }) }))}
+  kubectl wait workflowrun/${name} --for=jsonpath='{.status.jobs.deploy.steps[0].phase}'=Suspended --timeout=60s
+`;
+
+export const actions: readonly BlockTest[] = [
+  {
+    page: "docs/concepts/workflow-actions.md",
+    contains: "krt workflow stop",
+    replace: { "ci-x7k2p": "to-stop" },
+    script: (block) =>
+      `${waitingRun("to-stop")}${block}kubectl wait workflowrun/to-stop --for=jsonpath='{.status.reason}'=Stopped --timeout=60s`,
+  },
+  {
+    page: "docs/concepts/workflow-actions.md",
+    contains: "krt workflow resume",
+    script: (block) => `${waitingRun("ci-x7k2p")}${block}krt logs -f workflowrun/ci-x7k2p`,
+    output: "...ok=yes",
+  },
+  {
+    page: "docs/concepts/workflow-actions.md",
+    contains: "--all-jobs",
+    script: (block) => {
+      const step = { name: "work", run: "true" };
+      const jobs = { build: job(step), test: { ...job(step), strategy: { matrix: { n: [0, 1, 2] } } } };
+      const wait = "krt workflow watch to-rerun\n";
+      const commands = block.replaceAll("ci-x7k2p", "to-rerun").replaceAll("\n", `\n${wait}`);
+      return `${apply(workflowRun("to-rerun", jobs))}${wait}${commands}`;
+    },
+    output: "...to-rerun Succeeded ... attempt 4 ...",
+  },
+  {
+    page: "docs/concepts/workflow-actions.md",
+    contains: "--set regions=",
+    script: (block) => {
+      const deploy = {
+        ...job({ name: "deploy", run: `test ${expression("matrix.region")} != south` }),
+        strategy: { "fail-fast": false, matrix: { region: expression("fromJSON(inputs.regions)") } },
+      };
+      const spec = { inputs: { regions: { default: '["north", "south"]' } }, jobs: { deploy } };
+      const run = workflowRun("regions-x7k2p", {});
+      return `
+        ${apply({ ...run, kind: "Workflow", metadata: { name: "regions" }, spec })}
+        ${apply({ ...run, spec: { workflowRef: { name: "regions" } } })}
+        kubectl wait workflowrun/regions-x7k2p --for=jsonpath='{.status.phase}'=Failed --timeout=60s
+        ${block}
+        kubectl wait workflowrun/regions-x7k2p --for=jsonpath='{.status.phase}'=Succeeded --timeout=60s`;
+    },
+  },
+];

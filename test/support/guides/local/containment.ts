@@ -1,0 +1,32 @@
+import type { BlockTest } from "../blocks.ts";
+import { apply, bashRuntime } from "./manifests.ts";
+
+/** Returns the commands of a block that also shows their output. */
+const commandsOf = (block: string): string => [...block.matchAll(/^\$ (.*)$/gm)].map(([, line]) => line).join("\n");
+
+const confinedRuntime = apply({ ...bashRuntime, metadata: { name: "confined" } });
+
+export const containment: readonly BlockTest[] = [
+  {
+    page: "docs/operations/limits.md",
+    contains: "greedy",
+    script: (block) => commandsOf(block).replace("\n", " || true\n"),
+    output: "Reason: DiskLimitExceeded",
+  },
+  {
+    page: "docs/operations/confinement.md",
+    contains: "kubectl patch",
+    replace: { bash: "confined" },
+    script: (block) => confinedRuntime + block,
+    output: "...confined patched",
+  },
+  {
+    page: "docs/operations/confinement.md",
+    contains: "jsonpath",
+    replace: { bash: "reported" },
+    script: (block) => `
+      ${apply({ ...bashRuntime, metadata: { name: "reported" }, spec: { ...bashRuntime.spec, confinement: "BestEffort" } })}
+      until ${commandsOf(block)} | grep Landlock; do sleep 0.2; done`,
+    output: "...Landlock...",
+  },
+];

@@ -1,0 +1,75 @@
+import { stringify } from "yaml";
+import { type BlockTest, save } from "../blocks.ts";
+import { apply, bashRuntime, expression, job, workflowRun } from "./manifests.ts";
+
+/** Runs a script as a workflow step, after a step `a` whose outputs would be dangerous if they ran as code. */
+function asStep(run: string): string {
+  const outputs = `printf '%s\\n' 'title=a $(b) c' 'files=one two' >> "$KRUNTIME_OUTPUTS"; echo '{}' > post.json`;
+  const jobs = { show: job({ name: "a", run: outputs }, { name: "b", run }) };
+  const manifest = { ...workflowRun("", jobs), metadata: { generateName: "expressions-" } };
+  return `${save("run.json", JSON.stringify(manifest))}krt workflow run -f run.json --follow`;
+}
+
+const githubWorkflow = { on: "push", jobs: { test: { "runs-on": "ubuntu-latest", steps: [{ run: "echo tested" }] } } };
+const githubProject = `mkdir -p project/.github/workflows; cd project
+${save(".github/workflows/ci.yml", stringify(githubWorkflow))}git init -q; git add .; git commit -qm "Add CI"
+`;
+
+export const workflows: readonly BlockTest[] = [
+  {
+    page: "docs/concepts/workflows.md",
+    contains: "krt workflow run release",
+    script: (block) => `awk '/^\`\`\`/ { n++; next } n == 1' docs/concepts/workflows.md | kubectl apply -f -\n${block}`,
+    output: "...app-1.2.tgz...stable",
+  },
+  {
+    page: "docs/reference/expressions.md",
+    contains: "words(steps",
+    replace: { "curl -d": "echo", ' "$URL"': "" },
+    script: asStep,
+    output: '...| a $(b) c\n...| Title: a $(b) c\n...| {"title": "a $(b) c"}\n...| Title: a $(b) c\n...| one\n...| two',
+  },
+  {
+    page: "docs/concepts/github-actions.md",
+    contains: "krt local run .github",
+    script: (block) => apply({ ...bashRuntime, metadata: { name: "ubuntu-latest" } }) + githubProject + block,
+    output: "...tested\n...Succeeded...",
+  },
+  {
+    page: "docs/concepts/github-actions.md",
+    contains: "krt local run --list",
+    script: (block) => githubProject + block,
+    output: "FILE...\n...test runs on this-machine\n...Succeeded...",
+  },
+  {
+    page: "docs/concepts/github-actions.md",
+    contains: "--event-file tag.json",
+    script: (block) => githubProject + block,
+    output: "...Succeeded...",
+  },
+  {
+    page: "docs/concepts/github-actions.md",
+    contains: "krt workflow import",
+    script: (block) => `${githubProject}${block}kubectl apply -f ci.yaml`,
+    output: "workflow.kruntimes.io/ci ...",
+  },
+  {
+    page: "docs/concepts/github-actions.md",
+    contains: "--secret GITHUB_TOKEN",
+    replace: { "generic workflow-secrets": "generic token-example" },
+    script: (block) => `${githubProject}export GITHUB_TOKEN=made-up; echo made-up > token.txt\n${block}`,
+    output: "...Succeeded...\nsecret/token-example created",
+  },
+  { page: "docs/reference/expressions.md", contains: "bash -c", script: asStep, output: "...| a $(b) c" },
+  { page: "docs/reference/expressions.md", contains: "jq --arg", script: asStep, output: '..."title": "a $(b) c"' },
+  {
+    page: "docs/concepts/secrets.md",
+    contains: "--secret-file",
+    script: (block) => {
+      const env = { A: expression("secrets.PASSWORD"), B: expression("secrets.TOKEN") };
+      const run = workflowRun("ci", { check: job({ name: "check", env, run: 'test "$A $B" = "from-file from-env"' }) });
+      return `echo PASSWORD=from-file > .secrets; export TOKEN=from-env\n${save("ci.yaml", `${stringify(bashRuntime)}---\n${stringify(run)}`)}${block}`;
+    },
+    output: "secret/workflow-secrets created\n...Succeeded...",
+  },
+];
