@@ -10,7 +10,7 @@ root=$(cd "$here/../.." && pwd)
 . "$here/images.sh"
 
 [ "$(id -u)" = 0 ] || die "Images are built by root here; with Docker or another builder use the Dockerfiles as they are."
-"$here/packages.sh" buildah mmdebstrap
+"$here/../../scripts/setup.sh" --check buildah mmdebstrap
 hold_cluster
 mkdir -p "$cache"
 exec 8>"$cache/images.lock"

@@ -92,7 +92,7 @@ start_node() {
 
 join() {
   local name job jobs=
-  "$here/packages.sh" ipset
+  "$here/../../scripts/setup.sh" --check ipset
   "$here/build.sh" network-policies >/dev/null
   mkdir -p "$state/nodes"
   touch "$nodes_joined"

@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { script } from "./setup.ts";
+import { requireProgram } from "#test/support/system-programs.ts";
 
 const run = promisify(execFile);
 
@@ -19,7 +19,7 @@ export interface SshServer extends AsyncDisposable {
 
 /** @param host the address that the server listens on and clients connect to */
 export async function startSshServer(host: string): Promise<SshServer> {
-  script("packages.sh", "openssh-server");
+  const program = requireProgram("sshd");
   const base = await mkdtemp(join(tmpdir(), "sshd-"));
   const path = (name: string) => join(base, name);
   for (const name of ["host", "user"]) {
@@ -44,7 +44,7 @@ export async function startSshServer(host: string): Promise<SshServer> {
       .map(([name, value]) => `${name} ${value}\n`)
       .join(""),
   );
-  const server = spawn("/usr/sbin/sshd", ["-D", "-e", "-f", path("config")], { stdio: ["ignore", "ignore", "pipe"] });
+  const server = spawn(program, ["-D", "-e", "-f", path("config")], { stdio: ["ignore", "ignore", "pipe"] });
   const ended = new Promise<void>((resolve) => server.once("close", () => resolve()));
   await new Promise<void>((resolve, reject) => {
     let output = "";

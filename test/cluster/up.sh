@@ -21,7 +21,7 @@ if foreign_cluster; then
 fi
 [ "$(id -u)" = 0 ] || die "A cluster needs root (containers, bridges): run as root, or set KUBECONFIG to a cluster that may be used."
 
-"$here/packages.sh" containerd runc containernetworking-plugins iptables conntrack openssl iproute2 procps buildah
+"$here/../../scripts/setup.sh" --check containerd runc containernetworking-plugins iptables conntrack openssl iproute2 procps buildah
 demand_able_machine
 "$here/build.sh" >/dev/null
 mkdir -p "$state"/{etc,log,pid} "$run"

@@ -1,6 +1,5 @@
-import { accessSync, constants } from "node:fs";
-import { delimiter, join } from "node:path";
 import { type Browser, chromium } from "playwright-core";
+import { requireProgram } from "#test/support/system-programs.ts";
 
 /** Flags that keep the browser from contacting anything but the console. */
 const quiet = [
@@ -15,17 +14,5 @@ const quiet = [
 
 /** Starts the Chromium of this machine. @throws Error when there is none */
 export function startChromium(): Promise<Browser> {
-  return chromium.launch({ executablePath: programOf("chromium"), args: quiet });
-}
-
-function programOf(name: string): string {
-  for (const directory of (process.env.PATH ?? "").split(delimiter)) {
-    try {
-      accessSync(join(directory, name), constants.X_OK);
-      return join(directory, name);
-    } catch {
-      // It may be in another directory.
-    }
-  }
-  throw new Error(`there is no program ${name}; Debian has it as a package: apt-get install ${name}`);
+  return chromium.launch({ executablePath: requireProgram("chromium"), args: quiet });
 }

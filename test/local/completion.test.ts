@@ -1,10 +1,11 @@
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs, workflows } from "#api/resources.ts";
 import { systemConnect } from "#cli/system/connect.ts";
+import { requireProgram } from "#test/support/system-programs.ts";
 import { bashRun, namespace } from "../integration/support/cluster.ts";
 import { programOf } from "../integration/support/entry.ts";
 import { krtHere } from "../integration/support/krt-in-process.ts";
@@ -32,27 +33,17 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/** Returns the path of a shell, and installs it if it is missing and that is possible. */
-function shell(name: string): string {
-  try {
-    return execFileSync("which", [name], { encoding: "utf8" }).trim();
-  } catch {
-    execFileSync("apt-get", ["install", "-y", name], { stdio: "ignore" });
-    return execFileSync("which", [name], { encoding: "utf8" }).trim();
-  }
-}
-
 /** For each shell, returns the completions that Tab offers at the end of a line. */
 const shells: Record<string, (line: string) => Promise<string[]>> = {
   async bash(line) {
     const script = `eval "$(krt completion bash)"
       COMP_LINE='${line}'; COMP_WORDS=(${line.replaceAll("=", " = ")} ${line.endsWith(" ") ? "''" : ""}); COMP_CWORD=$(( \${#COMP_WORDS[@]} - 1 ))
       _krt_complete; printf '%s\\n' "\${COMPREPLY[@]}"`;
-    return lines((await run(shell("bash"), ["--norc", "-c", script], { env })).stdout);
+    return lines((await run(requireProgram("bash"), ["--norc", "-c", script], { env })).stdout);
   },
   async fish(line) {
     const script = `krt completion fish | source; complete -C '${line}'`;
-    return lines((await run(shell("fish"), ["--no-config", "-c", script], { env })).stdout);
+    return lines((await run(requireProgram("fish"), ["--no-config", "-c", script], { env })).stdout);
   },
   // zsh completes only in its line editor, so it runs in a terminal, and the line is read after Tab has changed it.
   async zsh(line) {
@@ -65,13 +56,13 @@ const shells: Record<string, (line: string) => Promise<string[]>> = {
        zle -N show; bindkey '^X' show; PS1='ready> '
       `,
     );
-    const script = `zmodload zsh/zpty; zpty z ${shell("zsh")} -f -i
+    const script = `zmodload zsh/zpty; zpty z ${requireProgram("zsh")} -f -i
       zpty -w z 'source ${inner}'
       zpty -r -m z seen '*ready> *'
       zpty -w -n z $'${line}\\t\\x18'
       zpty -r -m z seen '*line<*>*'
       print -r -- $seen`;
-    const { stdout } = await run(shell("zsh"), ["-f", "-c", script], { env, timeout: 60_000 });
+    const { stdout } = await run(requireProgram("zsh"), ["-f", "-c", script], { env, timeout: 60_000 });
     const completed = /line<([^>]*)>/.exec(stdout)?.[1] ?? stdout;
     return [completed.trim().split(" ").at(-1) ?? ""];
   },

@@ -8,7 +8,7 @@
 set -euo pipefail
 gateway=$1 port=$2
 PATH=$PATH:/usr/sbin
-command -v nginx >/dev/null || { echo "this test needs nginx: apt-get install nginx" >&2; exit 1; }
+command -v nginx >/dev/null || { echo "A test needs the program nginx. To install it, run: scripts/setup.sh nginx-light" >&2; exit 1; }
 
 work=$(mktemp -d)
 trap "rm -rf -- ${work@Q}" EXIT

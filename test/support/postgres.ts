@@ -1,4 +1,4 @@
-/** Runs Debian's PostgreSQL for tests and benchmarks, and installs it if it is missing. */
+/** Runs Debian's PostgreSQL for tests and benchmarks. */
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -12,6 +12,7 @@ import { systemRandom } from "#kube/system-random.ts";
 import { loopbackCertificate } from "#tls/certificate.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { freePort } from "./free-port.ts";
+import { requireProgram } from "./system-programs.ts";
 
 const run = promisify(execFile);
 
@@ -33,18 +34,9 @@ export interface Postgres extends AsyncDisposable {
 /** Neither PostgreSQL nor PgBouncer runs as root. */
 const user = process.getuid?.() === 0 ? { uid: 65534, gid: 65534 } : undefined;
 
-async function findProgram(pattern: string, debianPackage: string): Promise<string> {
-  const find = () => globSync(pattern).sort().at(-1);
-  if (find() === undefined) {
-    const install = `apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq -o DPkg::Lock::Timeout=200 --no-install-recommends ${debianPackage}`;
-    await run("flock", ["--close", join(tmpdir(), "kruntimes-postgres.lock"), "sh", "-c", install]);
-  }
-  return find() ?? "";
-}
-
 /** Starts a pool in transaction mode, whose clients share one connection. It accepts clients after a moment. */
 export async function startPgBouncer(postgres: Postgres): Promise<Disposable & { readonly url: string }> {
-  const program = await findProgram("/usr/sbin/pgbouncer", "pgbouncer");
+  const program = requireProgram("pgbouncer");
   const server = new URL(postgres.url);
   const port = await freePort("127.0.0.1");
   const settings = `[databases]
@@ -66,7 +58,7 @@ default_pool_size = 1`;
 
 /** @param host an address of this machine on which the server listens */
 export async function startPostgres(host = "127.0.0.1"): Promise<Postgres> {
-  const programs = dirname(await findProgram("/usr/lib/postgresql/*/bin/initdb", "postgresql"));
+  const programs = dirname(requireProgram("initdb"));
   const directory = mkdtempSync(join(tmpdir(), "krt-postgres-"));
   if (user) chownSync(directory, user.uid, user.gid);
   function write(name: string, text: string): string {

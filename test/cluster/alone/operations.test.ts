@@ -11,6 +11,7 @@ import { systemClock, systemRandom } from "#kube/system.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { freePort } from "#test/support/free-port.ts";
+import { requireProgram } from "#test/support/system-programs.ts";
 import { KrtUser } from "../krt.ts";
 import {
   bashRun,
@@ -21,7 +22,6 @@ import {
   readyRuntime,
   release,
 } from "../platform.ts";
-import { script } from "../setup.ts";
 import { adminClient, helm, kubectl, testNamespace, untilGone } from "../support.ts";
 import { tokenWith } from "../users.ts";
 import { ownCluster } from "../volumes.ts";
@@ -33,7 +33,7 @@ const patiently = { timeout: 60_000, interval: 500 };
 test.runIf(ownCluster)(
   "Prometheus scrapes every component, metrics are documented, panels have data, and a failing store alerts",
   async () => {
-    script("packages.sh", "prometheus");
+    requireProgram("prometheus");
     const client = adminClient();
     await using own = await testNamespace("metrics");
     // Its Secret is missing, so nothing is ever sent.

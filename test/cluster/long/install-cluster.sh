@@ -74,7 +74,7 @@ EOF
 
 prepare() {
   local name
-  "$here/packages.sh" docker-registry
+  "$here/../../scripts/setup.sh" --check docker-registry
   "$here/build.sh" versitygw
   [ -x "$helm4/bin/helm" ] ||
     micromamba create --quiet --yes --prefix "$helm4" --override-channels --channel conda-forge "kubernetes-helm=$helm4_version"

@@ -5,13 +5,13 @@ import { zstdCompressSync } from "node:zlib";
 import { zipSync } from "fflate";
 import { create } from "tar";
 import { describe, expect, test } from "vitest";
-import { findProgram } from "../../runner/system/process.ts";
+import { optionalProgram } from "#test/support/system-programs.ts";
 import { namesIn } from "../files.ts";
 import { allowSubstitution, shell, type TestJob, temporaryDirectory, writeFiles } from "../testing/job.ts";
 import { TestRegistry } from "../testing/registry.ts";
 import { cpuName } from "./machine.ts";
 
-const micromamba = findProgram("micromamba", process.env.PATH);
+const micromamba = optionalProgram("micromamba");
 const subdir = `linux-${cpuName().replace("x86_64", "64")}`;
 /** micromamba replaces this string with the directory of the installation. */
 const prefix = "/placeholder/of/the/prefix";

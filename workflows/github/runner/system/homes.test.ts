@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { optionalProgram } from "#test/support/system-programs.ts";
 import { emptyJobState } from "../job-state.ts";
 import { type TestJob, testJob, writeFiles } from "../testing/job.ts";
-import { findProgram } from "./process.ts";
 
 /** Returns a job that has been set up on a machine whose home has the given files. `~` in a variable is that home. */
 async function jobOn(
@@ -78,7 +78,7 @@ test("an image's virtual environment stays unchanged, and its programs find the 
   expect(await output(job, "tool")).toContain(`${job.home}/.github/python/`);
 });
 
-const rustup = findProgram("rustup", process.env.PATH);
+const rustup = optionalProgram("rustup");
 
 test.runIf(rustup)("rustup changes the default and the components only for the job", async () => {
   const host = `${process.arch === "x64" ? "x86_64" : "aarch64"}-unknown-linux-gnu`;
