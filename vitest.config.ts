@@ -1,113 +1,96 @@
-import { defineConfig } from "vitest/config";
-
-const common = {
-  // Modules have no shared test state, so they are loaded once per worker instead of once per file, which saves a quarter of the
-  // time. Tests that use `vi.mock` need isolation and belong in test/local.
-  isolate: false,
-  setupFiles: ["test/setup/fast-check.ts"],
-  // Many tests are CPU-bound, and are slow on a busy machine.
-  testTimeout: 120_000,
-  hookTimeout: 120_000,
-  // Tests wait for conditions. This timeout only ends a test whose condition never holds.
-  expect: { poll: { timeout: 60_000, interval: 20 } },
-};
+/** A file's path decides its tier: unit, integration, e2e or extended. See CONTRIBUTING.md. */
+import { defaultExclude, defineConfig, type TestUserConfig } from "vitest/config";
 
 const sources =
   "{util,api,machines,kube,lib,workflows,controllers,runtime,webhook,extension-api,gateway,sdk/typescript,console,local,cli,scripts}";
 
-/** Expensive tests that live next to their code, with hundreds of processes or cases, real repositories, or maximum sizes. */
-const deep = [
-  `${sources}/**/*.deep`,
-  "scripts/statecharts-diff",
-  "api/check-schema",
-  "cli/lint/{github,lint}",
-  "cli/local/prepare",
-  "cli/manifests/{github,pasted}",
-  "cli/system/repository",
-  "console/server/single-sign-on",
-  "controllers/scheduler/{engine.effort,engine.property,fair-sharing}",
-  "controllers/workflow-action/collection",
-  "controllers/workflow-run/{run/advance,step/cleanup,step/github,job/left-behind}",
-  "controllers/workflow-run/actions/{cost,outcomes,retry,retry-scenarios,storms,used-workflows}",
-  "controllers/workflow-run/concurrency/groups",
-  "controllers/workflow-schedule/{controller,edits,entries}",
-  "extension-api/logs/{follow,leak,shared-lines}",
-  "extension-api/pod-logs/shared-stream",
-  "gateway/{openapi,server}",
-  "kube/reflector",
-  "lib/files/{files,removal}",
-  "lib/stores/filesystem/store",
-  "lib/stores/s3/{pod-credentials,store}",
-  "runtime/agent/functions/{function,programs,python-modules}",
-  "runtime/agent/interpreters/{interpreters,protocol}",
-  "runtime/agent/sessions/real-files",
-  "runtime/agent/storage/workspace-sweep",
-  "runtime/executor/{contract,event-log,main,processes}",
-  "runtime/link/{abstract-socket,remote-executor}",
-  "runtime/logs/splitter",
-  "runtime/snapshots/snapshots",
-  "runtime/source/{git-https,system-git}",
-  "runtime/testing/conformance",
-  "scripts/{bundle,generate-python-models}",
-  "scripts/ci/github/statecharts-comment",
-  "scripts/lint/architecture",
-  "scripts/statecharts-diff/picture",
-  "workflows/compile.property",
-  "workflows/github/builtin/artifacts/artifacts",
-  "workflows/github/builtin/setup/{installed,javascript,python}",
-  "workflows/github/builtin/tools/{conda,go-proxy,registries}",
-  "workflows/github/runner/system/{homes,run-step,services,steps}",
-  "workflows/github/runner/values/script",
-  "workflows/script/{node,python,shell,shell-differential,shell-field,words}",
-].map((name) => `${name}.test.ts`);
+const programs = "test/setup/programs.ts";
+const setupFiles = ["test/setup/fast-check.ts"];
 
-/** Tests that do not fit in the time budget of `.ci/run`. `.ci/full slow` runs them. */
-const slow = [
-  "controllers/workflow-run/status/size",
-  "runtime/link/direct-channel",
-  "scripts/generate",
-  "test/integration/restart",
-  "workflows/github/builtin/checkout/checkout",
-].map((name) => `${name}.test.ts`);
+/** Tests wait for conditions, so a timeout only ends a test that hangs. It must be long enough for a busy machine. */
+const timeout = (seconds: number): TestUserConfig => ({ testTimeout: seconds * 1000, hookTimeout: seconds * 1000 });
+const expect = { poll: { timeout: 60_000, interval: 20 } };
 
-/** One test through each entry point, with real processes. */
-const entryPoints = ["test/integration/{data-sharing,library,krt-session,gateway,console}.test.ts"];
+/** Modules are loaded once per worker instead of once per file, which saves a quarter of the time. `vi.mock` does not work. */
+const shared: TestUserConfig = { isolate: false, setupFiles, expect, ...timeout(120) };
+const compiled: TestUserConfig = { ...shared, globalSetup: [programs] };
 
-/** The generated paths through the statecharts. */
-const paths = "test/model/{paths,situations/*}.test.ts";
+/** Long scenarios, which spend much of their time waiting for processes. */
+const scenarios: TestUserConfig = { globalSetup: [programs], maxWorkers: 3, ...timeout(420) };
 
-const globalSetup = ["test/setup/programs.ts"];
+/** The client, such as a browser, needs a core too. */
+const withClient: TestUserConfig = { globalSetup: [programs], maxWorkers: "50%", expect, ...timeout(120) };
 
-/** Each project is one layer of tests. `npm test` runs the first three, and `npx vitest run FILE` finds a file in any of them. */
+const kubernetes: TestUserConfig = {
+  globalSetup: ["test/cluster/setup.ts"],
+  setupFiles,
+  maxWorkers: 1,
+  // The summary of `.ci/run` shows a failure's message but not its diff.
+  chaiConfig: { truncateThreshold: 450 },
+  ...timeout(300),
+};
+
+const project = (name: string, include: string[], options: TestUserConfig): TestUserConfig => ({
+  name,
+  include,
+  ...options,
+  exclude: [...defaultExclude, ...(options.exclude ?? [])],
+});
+
+/** The tests in `test/TIER/NAME` form the project `TIER:NAME`. */
+const folder = (path: string, options: TestUserConfig): TestUserConfig =>
+  project(path.replace("/", ":"), [`test/${path}/**/*.test.ts`], options);
+
+/** The groups run in this order, and the projects of one group run concurrently. */
+const unitAndIntegration = [
+  [project("unit", [`${sources}/**/*.test.ts`], { ...shared, exclude: ["**/*.{integration,extended}.test.ts"] })],
+  [
+    project("integration:code", [`${sources}/**/*.integration.test.ts`, "test/**/*.test.ts"], {
+      ...shared,
+      exclude: ["test/{integration,e2e,extended,fuzz,model,simulation}/**"],
+    }),
+    ...["fuzz", "model", "simulation"].map((name) =>
+      project(`integration:${name}`, [`test/${name}/**/*.test.ts`], shared),
+    ),
+    project("integration:components", ["test/integration/*.test.ts"], compiled),
+  ],
+  [folder("integration/local", scenarios)],
+  [
+    folder("integration/kubectl", {
+      ...withClient,
+      globalSetup: ["test/integration/kubectl/support/setup.ts", programs],
+    }),
+    folder("integration/browser", { ...withClient, hookTimeout: 600_000 }),
+  ],
+];
+
+const e2eAndExtended = [
+  [folder("e2e/host", { ...scenarios, expect })],
+  [folder("e2e/install", kubernetes)],
+  // These files share the installation, and mostly wait.
+  [project("e2e:parallel", ["test/e2e/*.test.ts"], { ...kubernetes, maxWorkers: 4 })],
+  [folder("e2e/serial", kubernetes)],
+  [project("extended:slow", [`${sources}/**/*.extended.test.ts`, "test/extended/*.test.ts"], compiled)],
+  [folder("extended/local", scenarios)],
+  [folder("extended/disruption", kubernetes)],
+  [folder("extended/cluster", { ...kubernetes, ...timeout(900) })],
+];
+
+// These tiers change the machine or the cluster in KUBECONFIG, so a plain `vitest` or `vitest run workflow` must not start them.
+const isRequested = process.argv.slice(2).some((argument) => /\b(e2e|extended)\b/.test(argument));
+
 export default defineConfig({
   test: {
     // The default leaves one core free, which is half of a small machine.
     maxWorkers: "100%",
-    projects: [
-      {
-        test: {
-          ...common,
-          name: "unit",
-          include: [`${sources}/**/*.test.ts`],
-          exclude: [...deep, ...slow],
-        },
-      },
-      { test: { ...common, name: "entry-points", include: entryPoints, globalSetup } },
-      { test: { ...common, name: "model-paths", include: [paths] } },
-      { test: { ...common, name: "deep", include: [...deep, "test/{compatibility,workflows}/*.test.ts"] } },
-      { test: { ...common, name: "model", include: ["test/model/**/*.test.ts"], exclude: [paths] } },
-      { test: { ...common, name: "fuzz", include: ["test/fuzz/**/*.test.ts"] } },
-      {
-        test: {
-          ...common,
-          name: "integration",
-          include: ["test/integration/**/*.test.ts"],
-          exclude: [...entryPoints, ...slow],
-          globalSetup,
-        },
-      },
-      { test: { ...common, name: "simulation", include: ["test/simulation/**/*.test.ts"] } },
-      { test: { ...common, name: "slow", include: slow, globalSetup } },
-    ],
+    projects: [...unitAndIntegration, ...(isRequested ? e2eAndExtended : [])].flatMap((group, index) =>
+      group.map((options) => ({ test: { ...options, sequence: { groupOrder: index + 1 } } })),
+    ),
+    coverage: {
+      include: [`${sources}/**/*.{ts,tsx}`],
+      exclude: ["scripts/**", "**/{gen,testing}/**", "**/*.{d,gen,test}.ts"],
+      reporter: ["text-summary", "html", "lcovonly"],
+      reportOnFailure: true,
+    },
   },
 });

@@ -7,6 +7,9 @@ export PATH="$PWD/node_modules/.bin:$PATH"
 passed=0
 failed=0
 skipped=0
+skipped_tests=0
+# In CI, a skipped test fails, so that a missing program cannot hide a bug.
+forbid_skips=${CI:-}
 # Failures are repeated at the end, because the original output may be thousands of lines further up.
 failures=$(mktemp)
 
@@ -55,17 +58,11 @@ gather() {
   besides=()
 }
 
-# Programs that Run scripts and Git sources need. Most machines already have them.
-need() {
-  command -v "$1" >/dev/null && return
-  apt-get update -qq && apt-get install -y --no-install-recommends "$2"
-}
-
 # Installing the test cluster's programs takes several minutes on a fresh machine, so it runs in parallel with the other checks.
 programs_log=$(mktemp)
 start_programs() {
   set -m # a process group of its own, so that its compilers can be ended with it
-  test/cluster/build.sh ${KUBECONFIG:+kubectl helm versitygw} >"$programs_log" 2>&1 &
+  test/cluster/build.sh "$@" >"$programs_log" 2>&1 &
   programs=$!
   set +m
 }
@@ -78,7 +75,7 @@ wait_for_programs() {
 # Whatever happens, no cluster outlives the checks.
 finish() {
   [ -z "${programs:-}" ] || kill -- "-$programs" 2>/dev/null
-  npm run -s cluster:down >/dev/null 2>&1
+  [ -z "${used_cluster:-}" ] || npm run -s cluster:down >/dev/null 2>&1
   rm -rf "$programs_log" "$reports"
 }
 
@@ -89,17 +86,20 @@ report_of() {
   echo "$reports/${1//[^a-z]/-}.json"
 }
 
-# suite NAME COMMAND...: runs vitest and counts each test individually.
+# suite NAME ARGUMENT...: runs vitest and counts each test individually.
 suite() {
   heading "$1"
-  "${@:2}" --reporter=default --reporter=json --outputFile.json="$(report_of "$1")"
+  vitest run "${@:2}" --reporter=default --reporter=json --outputFile.json="$(report_of "$1")"
   count "$1" $?
 }
 
-# cluster_suite NAME COMMAND...: a suite that uses the test cluster, with the cluster's diagnostics after a failure.
+# cluster_suite NAME ARGUMENT...: a suite that uses the test cluster, with the cluster's diagnostics after a failure.
 cluster_suite() {
   wait_for_programs
-  local before=$failed
+  used_cluster=yes
+  local before=$failed forbid_skips=$forbid_skips
+  # Some tests need access to the node, which an existing cluster does not provide.
+  if (source test/cluster/settings.sh && foreign_cluster); then forbid_skips=; fi
   suite "$@"
   [ "$failed" -gt "$before" ] || return 0
   echo "== diagnostics of the cluster"
@@ -108,23 +108,37 @@ cluster_suite() {
 
 # count NAME CODE: counts the tests of a run that exited with CODE.
 count() {
-  local name=$1 code=$2 counts
+  local name=$1 code=$2 counts ok bad omitted
   if counts=$(node scripts/ci/count.ts "$(report_of "$name")" "$code" 2>>"$failures"); then
-    read -r ok bad <<<"$counts"
+    read -r ok bad omitted <<<"$counts"
     passed=$((passed + ok))
     failed=$((failed + bad))
+    if [ -n "$forbid_skips" ] && [ "$omitted" -gt 0 ]; then
+      failed=$((failed + omitted))
+      echo "FAILED: $name: skipped tests count as failures in this run" >>"$failures"
+    else
+      skipped_tests=$((skipped_tests + omitted))
+    fi
   else
     failed=$((failed + 1))
     echo "FAILED: $name wrote no report" | tee -a "$failures"
   fi
 }
 
-# Installs the system packages and the npm packages that the checks need.
+# Checks that the tests that cover a rule of the specifications ran and passed, unless some tests were allowed to be skipped.
+check_specifications() {
+  [ "$skipped_tests" = 0 ] && compgen -G "$reports/*.json" >/dev/null || return 0
+  check "the rules of the specifications were tested" node scripts/spec-coverage.ts "$@" "$reports"/*.json
+}
+
+# install_packages STAGE...: installs the system packages and the npm packages that the stages need.
 install_packages() {
-  check "system packages" eval 'need python3 python3 && need git git && need openssl openssl && need jq jq && need curl curl &&
-    PATH=$PATH:/usr/sbin need nginx nginx-light'
-  check "npm ci" npm ci
   trap finish EXIT
+  check "system packages" scripts/setup.sh "$@"
+  local installed=node_modules/.installed-lock.json
+  cmp -s package-lock.json $installed || check "npm ci" eval 'npm ci && cp package-lock.json $installed'
+  hash -r # npm ci has installed another Node.js
+  stop_after_failure
 }
 
 # Ends the run if a check has failed, because the later stages would only repeat the failure slowly.
@@ -137,14 +151,16 @@ stop_after_failure() {
 
 # Stops the test cluster, prints the totals, and fails if any check failed.
 summarize() {
-  check "the test cluster leaves nothing behind" npm run -s cluster:down
+  [ -z "${used_cluster:-}" ] || check "the test cluster leaves nothing behind" npm run -s cluster:down
   trap - EXIT
   [ -z "${programs:-}" ] || kill -- "-$programs" 2>/dev/null
-  heading "the slowest test files"
-  node scripts/ci/slowest.ts "$reports"/*.json
+  if compgen -G "$reports/*.json" >/dev/null; then
+    heading "the slowest test files"
+    node scripts/ci/slowest.ts "$reports"/*.json
+  fi
   rm -rf "$programs_log" "$reports"
   cat "$failures"
   rm -f "$failures"
-  echo "$passed passed, $failed failed, $skipped skipped"
+  echo "$passed passed, $failed failed, $((skipped + skipped_tests)) skipped"
   [ "$failed" -eq 0 ]
 }

@@ -1,5 +1,5 @@
 /**
- * `npm run console:pictures` regenerates the pictures in docs/getting-started/console.md from the current console. Each picture is an SVG that
+ * `npm exec -- node scripts/console-pictures.ts` regenerates the pictures in docs/getting-started/console.md from the current console. Each picture is an SVG that
  * embeds the page, so its text is searchable and it follows the reader's color scheme.
  */
 
@@ -10,8 +10,8 @@ import type { Page } from "playwright-core";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { New } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { ci, deploy, job } from "#test/console/sample-workflows.ts";
-import { ConsoleWorld } from "#test/console/world.ts";
+import { ci, deploy, job } from "#test/integration/browser/sample-workflows.ts";
+import { ConsoleWorld } from "#test/integration/browser/world.ts";
 import { namespace } from "#test/integration/support/cluster.ts";
 
 const directory = fileURLToPath(new URL("../docs/pictures", import.meta.url));

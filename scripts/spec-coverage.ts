@@ -1,9 +1,9 @@
 /**
  * Checks that every test listed in docs/development/spec-coverage.md and docs/development/security-tests.md exists.
- * If you pass the JSON reports of test suites, it also checks that those tests ran and passed. `--only` and `--except` say which
- * folders the reports cover.
+ * If you pass the JSON reports of test suites, it also checks that the listed tests of the files in them ran and passed. With
+ * `--complete`, the reports must cover every file outside the extended tier.
  *
- *   node scripts/spec-coverage.ts [--only FOLDER] [--except FOLDER]... [REPORT...]
+ *   node scripts/spec-coverage.ts [--complete] [REPORT...]
  */
 import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
@@ -11,12 +11,13 @@ import { checkExist, checkRan, type NamedTest, parseCoverage } from "./spec-cove
 import { coveragePages, existingFile, ranTests } from "./spec-coverage/files.ts";
 
 const { values, positionals: reports } = parseArgs({
-  options: { only: { type: "string", default: "" }, except: { type: "string", multiple: true, default: [] } },
+  options: { complete: { type: "boolean", default: false } },
   allowPositionals: true,
 });
-const isExpected = ({ file }: NamedTest): boolean =>
-  file.startsWith(values.only) && !values.except.some((folder) => file.startsWith(folder));
 const ran = reports.flatMap(ranTests);
+const reported = new Set(ran.map(({ file }) => file));
+const isExpected = ({ file }: NamedTest): boolean =>
+  values.complete ? !/\bextended\b/.test(file) : reported.has(file);
 for (const page of coveragePages) {
   const { rules, findings } = parseCoverage(readFileSync(page, "utf8"));
   findings.push(...checkExist(rules, existingFile));

@@ -10,7 +10,7 @@ import { renderAll, testsOf } from "./statecharts.ts";
 const root = join(import.meta.dirname, "..");
 const files = await renderAll();
 
-test.each([...files])("%s matches the machines (run npm run statecharts)", (path, text) => {
+test.each([...files])("%s matches the machines (run npm run generate)", (path, text) => {
   expect(readFileSync(join(root, path), "utf8")).toBe(text);
 });
 

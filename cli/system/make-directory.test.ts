@@ -1,7 +1,6 @@
 import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isMainThread } from "node:worker_threads";
 import { afterAll, expect, test } from "vitest";
 import { clusterOn } from "../local/directory-error.ts";
 import { makeDirectory } from "./make-directory.ts";
@@ -29,15 +28,4 @@ test("a path that cannot be a directory is reported with advice", async () => {
     });
   }
   expect(() => clusterOn(file)).toThrow("part of the path is not a directory");
-});
-
-// A thread, in which Stryker runs tests, cannot become another user.
-test.skipIf(process.getuid?.() !== 0 || !isMainThread)("another user's cluster is not reported as absent", () => {
-  const path = mkdtempSync(join(home, "theirs-"));
-  process.seteuid?.(65_534);
-  try {
-    expect(() => clusterOn(path)).toThrow("permission denied");
-  } finally {
-    process.seteuid?.(0);
-  }
 });

@@ -8,7 +8,7 @@ import { pooledDisk } from "#files/disk.ts";
 import { type RunLayout, runLayout, runParents } from "#files/layout.ts";
 import { hasNoResults, prepareRun, removeRun } from "#files/runs.ts";
 import { openSystemFiles } from "#files/system-files.ts";
-import { canMount, mountBind, unmount } from "#test/support/mounts.ts";
+import { preparedRun, treeOf } from "#files/testing/prepared-run.ts";
 
 let top = "";
 beforeEach(() => {
@@ -16,20 +16,7 @@ beforeEach(() => {
 });
 afterEach(() => fs.rmSync(top, { recursive: true, force: true }));
 
-/** Paths with their kinds and modes. */
-const treeOf = (root: string) =>
-  (fs.readdirSync(root, { recursive: true }) as string[])
-    .sort()
-    .map((path) => `${path} ${fs.lstatSync(join(root, path)).mode.toString(8)}`);
-
-async function prepared(name: string, disk = directDisk, workspace?: string) {
-  const root = join(top, name);
-  for (const parent of runParents(root)) fs.mkdirSync(parent, { recursive: true });
-  const files = await openSystemFiles(root, disk);
-  const layout = runLayout(root, { runUid: "u", attempt: 2, ...(workspace && { workspace }) });
-  await prepareRun(files, layout);
-  return { root, files, layout };
-}
+const prepared = (name: string, disk = directDisk, workspace?: string) => preparedRun(join(top, name), disk, workspace);
 
 test.each([
   [0o022, undefined],
@@ -101,21 +88,6 @@ test.each(["runs", ".kruntimes/runs", ".kruntimes"])(
     const next: RunLayout = runLayout(root, { runUid: "next", attempt: 1 });
     await expect(prepareRun(files, next)).rejects.toMatchObject({ code: "Unsafe" });
     await expect(removeRun(files, layout)).rejects.toMatchObject({ code: "Unsafe" });
-    expect(treeOf(other.root)).toEqual(before);
-  },
-);
-
-test.runIf(canMount).each(["runDirectory", "attemptDirectory"] as const)(
-  "does not remove a mount at %s",
-  async (place) => {
-    const [{ files, layout }, other] = [await prepared("quick"), await prepared("other")];
-    const before = treeOf(other.root);
-    mountBind(other.layout[place], layout[place]);
-    try {
-      await expect(removeRun(files, layout)).rejects.toThrow("is a mount point");
-    } finally {
-      unmount(layout[place]);
-    }
     expect(treeOf(other.root)).toEqual(before);
   },
 );

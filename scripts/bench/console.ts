@@ -12,7 +12,7 @@ import { ownConsole } from "#console/server/own-console.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
-import { startChromium } from "#test/console/browser.ts";
+import { startChromium } from "#test/integration/browser/browser.ts";
 import { wholeNumber } from "../options.ts";
 import type { Table } from "./table.ts";
 import { timed } from "./timing.ts";

@@ -1,9 +1,9 @@
 /**
- * Prints `PASSED FAILED` for a vitest JSON report, and lists the failures on standard error. Skipped tests count as failures, so
- * that nothing is skipped silently. So does a run that fails without a failed test, such as a suite that does not load or an
- * unhandled error.
+ * Prints `PASSED FAILED SKIPPED` for a Vitest JSON report, and lists the tests that did not pass on standard error. A run that
+ * fails without a failed test, such as a file that does not load or an unhandled error, counts as one failure.
  */
 import { readFileSync } from "node:fs";
+import { relative } from "node:path";
 
 interface Report {
   numPassedTests: number;
@@ -12,6 +12,7 @@ interface Report {
   numTodoTests: number;
   testResults: {
     name: string;
+    status: string;
     message?: string;
     assertionResults: { fullName: string; status: string; failureMessages?: string[] }[];
   }[];
@@ -25,15 +26,18 @@ function excerpt(message: string): string {
 
 const [path = "", code = "1"] = process.argv.slice(2);
 const report = JSON.parse(readFileSync(path, "utf8")) as Report;
-let failed = report.numFailedTests + report.numPendingTests + report.numTodoTests;
-for (const { name, message, assertionResults } of report.testResults) {
-  if (message) console.error(`FAILED: ${name}: ${excerpt(message)}`);
-  for (const { fullName, status, failureMessages = [] } of assertionResults) {
-    if (status !== "passed") console.error(`FAILED: ${name}: ${fullName}\n  ${excerpt(failureMessages[0] ?? status)}`);
+for (const result of report.testResults) {
+  const file = relative(".", result.name);
+  if (result.message) console.error(`FAILED: ${file}: ${excerpt(result.message)}`);
+  for (const { fullName, status, failureMessages = [] } of result.assertionResults) {
+    if (status === "failed") console.error(`FAILED: ${file}: ${fullName}\n  ${excerpt(failureMessages[0] ?? "")}`);
+    else if (status !== "passed") console.error(`SKIPPED: ${file}: ${fullName}`);
   }
+  if (result.status === "failed") console.error(`  To run this file again: npx vitest run ${file}`);
 }
+let failed = report.numFailedTests;
 if (failed === 0 && code !== "0") {
   failed = 1;
   console.error(`FAILED: ${path}: an error outside of its tests`);
 }
-console.log(`${report.numPassedTests} ${failed}`);
+console.log(`${report.numPassedTests} ${failed} ${report.numPendingTests + report.numTodoTests}`);

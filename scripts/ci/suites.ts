@@ -3,11 +3,17 @@ import { execFileSync } from "node:child_process";
 import { matchesGlob } from "node:path";
 
 const cluster = ["test/cluster/{*.sh,platform.ts,setup.ts,support.ts}", "{charts,images}/**", "Dockerfile"];
-const long = (name: string): string[] => [...cluster, `test/cluster/long/{${name}*,vitest.config.ts}`];
+const long = (name: string): string[] => [...cluster, `test/extended/cluster/${name}*`];
+
+/** After an upgrade, Pods keep their older agent, which must still understand the objects and requests of the other components. */
+const agentProtocol = [
+  "{api,runtime,lib/agent-link,lib/serving,extension-api,workflows/github/runner}/**",
+  "controllers/{scheduler,run-recovery,workflow-run}/**",
+];
 
 /** The files whose change calls for each suite. */
 const suites: Readonly<Record<string, readonly string[]>> = {
-  slow: ["{controllers,local,runtime,workflows}/**", "scripts/generate*", "test/integration/**"],
+  slow: ["{controllers,local,runtime,workflows}/**", "scripts/generate*", "test/extended/*", "**/*.extended.test.ts"],
   fuzz: [
     "{api,extension-api,gateway,kube,lib,local,runtime,util,webhook,workflows}/**",
     "cli/manifests/**",
@@ -18,20 +24,21 @@ const suites: Readonly<Record<string, readonly string[]>> = {
   installations: ["bin/**", "scripts/{build.ts,build/**,ci/installations.sh}"],
   local: [
     "{api,cli,controllers,docs,examples,gateway,kube,lib,local,runtime,sdk,util,workflows}/**",
-    "test/{local,clients}/**",
+    "test/{extended/local,clients,simulation}/**",
     "README.md",
   ],
   disruption: [
     ...cluster,
     "{controllers,extension-api,gateway,webhook,docs/tasks}/**",
-    "test/cluster/{alone,chaos,last}/**",
+    "test/{cluster/chaos,extended/disruption}/**",
+    "test/extended/cluster/short-chaos*",
   ],
   nodes: [...long("nodes"), "controllers/{runtime-pool,run-recovery}/**"],
   gvisor: [...long("gvisor"), "{runtime,lib/files,controllers/runtime-pool}/**"],
   clients: [...long("client"), "{sdk,gateway,extension-api,test/clients}/**"],
   functions: [...long("functions"), "**/{function,functions}/**"],
   archive: [...long("archive"), "{controllers,extension-api,lib}/archive/**", "controllers/workflow-restore/**"],
-  upgrade: [...long("{upgrade,release}"), "{crds,machines,lib/stores,runtime/snapshots,controllers/runtime-pool}/**"],
+  upgrade: [...long("upgrade"), ...agentProtocol, "{crds,machines,lib/stores,controllers/runtime-pool}/**"],
   install: [
     ...long("install"),
     "scripts/{install.sh,install/*.sh,push-images.sh,bundle.ts,build/**}",
@@ -40,10 +47,11 @@ const suites: Readonly<Record<string, readonly string[]>> = {
   ],
   "ci-image": [...long("ci-image"), "workflows/github/{builtin,runner}/**", "test/cluster/manifests/toolchains.yml"],
   lifecycle: long("lifecycle"),
-  soak: ["test/cluster/long/soak*", "{kube,lib/agent-link}/**"],
+  chaos: ["test/extended/cluster/chaos*", "test/cluster/chaos/**"],
+  soak: ["test/extended/cluster/soak*", "{kube,lib/agent-link}/**"],
 };
 
-const affectsAll = ["package{,-lock}.json", ".ci/*", "test/{setup,support}/**"];
+const affectsAll = ["package{,-lock}.json", ".ci/*", "vitest.config.ts", "test/{setup,support,integration/support}/**"];
 
 export function affectedSuites(paths: readonly string[]): string[] {
   const isChanged = (glob: string) => paths.some((path) => matchesGlob(path, glob));

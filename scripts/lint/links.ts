@@ -56,7 +56,7 @@ function brokenLinks(file: string, text: string, links: readonly string[], probl
 const mention = /(?<=(?:^|[^\w/.-])(?:\/?\.\.?\/)*)(docs\/(?:[a-z0-9-]+\/)*(?:[a-z0-9-]+|README)\.md)(#[\w-]+)?/g;
 
 /** These files record what an earlier version or another program wrote. */
-const recordings = /^(machines\/released|test\/(cluster\/golden|compatibility|fixtures))\//;
+const recordings = /^(machines\/released|test\/(e2e\/golden|compatibility|fixtures))\//;
 
 function brokenMentions(file: string, text: string, folders: ReadonlySet<string>, problem: Resolver): Finding[] {
   if (recordings.test(file) || !text.includes("docs/")) return [];

@@ -71,7 +71,7 @@ async function hunt(area: Area, sites: readonly MutationSite[], resume: string |
     ...(resume !== undefined && { incremental: true, incrementalFile: join(resume, `${area}.json`) }),
     reporters: ["progress-append-only"],
     tempDirName: mkdtempSync(join(tmpdir(), "krt-mutation-")),
-    ignorePatterns: ["dist", "test/cluster"],
+    ignorePatterns: ["dist", "test/{cluster,e2e,extended}"],
     disableTypeChecks: false,
     // Stryker would read that file with an API that TypeScript has removed.
     tsconfigFile: "none",

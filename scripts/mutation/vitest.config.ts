@@ -4,7 +4,7 @@ import { defineConfig } from "vitest/config";
 export default defineConfig({
   test: {
     include: ["**/*.test.ts"],
-    exclude: ["**/node_modules/**", "**/{throughput,leak}.test.ts"],
+    exclude: ["**/node_modules/**", "**/{throughput,leak.integration}.test.ts"],
     setupFiles: ["test/setup/fast-check.ts", "scripts/mutation/fence.ts"],
     isolate: false,
     testTimeout: 60_000,

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# `npm run test:cgroup -- KERNEL` tests the executor's memory handling on a cgroup v2 root, in a virtual machine without devices.
+# `npm exec -- test/cgroup/run.sh KERNEL` tests the executor's memory handling on a cgroup v2 root, in a virtual machine without devices.
 # Requires qemu-system-x86_64, a static busybox, cpio and a kernel image (Debian's /boot/vmlinuz-*).
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)

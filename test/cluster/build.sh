@@ -127,7 +127,7 @@ if needs versitygw; then
   quiet "$go" get -tool "github.com/versity/versitygw/cmd/versitygw@v$versitygw_version"
   program versitygw github.com/versity/versitygw/cmd/versitygw
 fi
-# Built only on request, for `npm run test:lifecycle`.
+# Built only on request, for `.ci/full lifecycle`.
 if needs cert-manager-controller cert-manager-cainjector; then
   module certmanagerbuild
   from=github.com/cert-manager/cert-manager

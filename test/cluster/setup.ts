@@ -17,7 +17,10 @@ declare module "vitest" {
 /**
  * Starts the cluster and builds the images if needed. Both are kept for the next run. `npm run cluster:down` stops the cluster.
  */
-export default async function setup(project: TestProject): Promise<() => void> {
+export default async function setup({ vitest }: TestProject): Promise<(() => void) | undefined> {
+  // Vitest calls this function once for each project. All of them inherit the values of the root project.
+  const project = vitest.getRootProject();
+  if ("imagePrefix" in project.getProvidedContext()) return undefined;
   const release = await claimCluster();
   try {
     project.provide("kubeconfig", script("up.sh"));

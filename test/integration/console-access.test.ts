@@ -10,7 +10,7 @@ import type { Console } from "#console/server/server.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
-import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/console/many.ts";
+import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/integration/browser/many.ts";
 import { ConsolePage } from "./support/console-page.ts";
 
 const tls = { ca: certificate.cert, servername: "localhost" };

@@ -7,7 +7,7 @@ import { type OwnConsole, ownConsole } from "#console/server/own-console.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
-import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/console/many.ts";
+import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/integration/browser/many.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { ConsolePage } from "./support/console-page.ts";
 import { krtHere } from "./support/krt-in-process.ts";

@@ -40,7 +40,7 @@ async function send(server: HttpHandler, request: Exchange["request"], bindings:
   return answer;
 }
 
-const hint = "if the change is meant, run `npm run record` and look at what it changes";
+const hint = "if the change is meant, run `npm exec -- node test/conformance/record.ts` and look at what it changes";
 
 const isWrite = ({ method }: Exchange["request"]) => method !== "GET";
 

@@ -6,7 +6,7 @@ import { modelled } from "./models.ts";
 import { judge, play } from "./play.ts";
 import { Replay } from "./replay.ts";
 
-/** Whether to run all paths that can be arranged (`npm run test:model:full`), or only enough to cover everything. */
+/** Whether to run all paths that can be arranged (`.ci/full model`), or only enough to cover everything. */
 const isFull = process.env.KRT_MODEL === "full";
 
 const replays = new Map(modelled.map((each) => [each.name, new Replay(each)]));

@@ -6,7 +6,7 @@ import { modelled } from "./models.ts";
 import { Replay } from "./replay.ts";
 import { count, coveringPaths } from "./walk.ts";
 
-/** Either all paths are also replayed through the status (`npm run test:model:full`), or one in five. */
+/** Either all paths are also replayed through the status (`.ci/full model`), or one in five. */
 const statusShare = process.env.KRT_MODEL === "full" ? 1 : 5;
 
 const rows: string[][] = [];

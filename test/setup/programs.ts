@@ -9,6 +9,8 @@ import { programsVariable } from "../integration/support/entry.ts";
  * cluster starts two of them per Pod.
  */
 export default async function compilePrograms(): Promise<() => Promise<void>> {
+  // Vitest calls this function once for each project.
+  if (process.env[programsVariable]) return async () => {};
   const cache = resolve(".cache");
   await mkdir(cache, { recursive: true });
   // Build inside the checkout, so that packages that cannot be bundled still resolve.
@@ -18,5 +20,8 @@ export default async function compilePrograms(): Promise<() => Promise<void>> {
   await cp("bin", join(directory, "bin"), { recursive: true, filter: (path) => path !== "bin/programs" });
   await cp("package.json", join(directory, "package.json"));
   process.env[programsVariable] = directory;
-  return () => rm(directory, { recursive: true, force: true });
+  return () => {
+    delete process.env[programsVariable];
+    return rm(directory, { recursive: true, force: true });
+  };
 }

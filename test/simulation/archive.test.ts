@@ -9,11 +9,11 @@ import { memoryTransport } from "#kube/in-process-transport.ts";
 import { controllerUser } from "#local/identities.ts";
 import { calmWorld } from "./calm-world.ts";
 import { explainFailure } from "./failure.ts";
-import { Person } from "./people/person.ts";
-import { claimName, createClaim, storeIn } from "./people/pools.ts";
 import { permissionMismatches } from "./permissions.ts";
 import { SimArchive } from "./sim-archive.ts";
 import { simulate } from "./simulate.ts";
+import { Person } from "./workloads/person.ts";
+import { claimName, createClaim, storeIn } from "./workloads/pools.ts";
 import { namespace, resourceOf } from "./world.ts";
 
 const templates = parse(`

@@ -9,10 +9,10 @@ import { functions, runs, runtimes } from "#api/resources.ts";
 import { controllerRevisions, pods } from "#kube/builtin.ts";
 import { calmWorld } from "./calm-world.ts";
 import { explainFailure } from "./failure.ts";
-import { reportCalls, templateOf } from "./people/functions.ts";
 import { permissionMismatches } from "./permissions.ts";
 import { functionRules, replicasOf } from "./rules/functions.ts";
 import { simulate } from "./simulate.ts";
+import { reportCalls, templateOf } from "./workloads/functions.ts";
 import { namespace } from "./world.ts";
 
 const ref = { name: "greet", namespace };

@@ -5,9 +5,9 @@ import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { oversizedJobs } from "#test/support/large-workflows.ts";
 import { calmWorld } from "./calm-world.ts";
-import { Person } from "./people/person.ts";
-import { claimName, createClaim, storeIn } from "./people/pools.ts";
 import { SimArchive } from "./sim-archive.ts";
+import { Person } from "./workloads/person.ts";
+import { claimName, createClaim, storeIn } from "./workloads/pools.ts";
 import { namespace, resourceOf } from "./world.ts";
 
 const metadata = { name: "large", namespace };

@@ -9,7 +9,7 @@ import { conditionOf, persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { readResults } from "#runtime/agent/batches/read-results.ts";
 import { timestamp } from "#util/time.ts";
 import { calmWorld } from "./calm-world.ts";
-import { storeIn } from "./people/pools.ts";
+import { storeIn } from "./workloads/pools.ts";
 import { namespace } from "./world.ts";
 
 const podStartMs = 10_000;

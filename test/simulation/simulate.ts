@@ -13,12 +13,6 @@ import { progressProblem } from "./guarantees/progress.ts";
 import { resultRules } from "./guarantees/results.ts";
 import { retryRules } from "./guarantees/retries.ts";
 import { timeoutRules } from "./guarantees/timeouts.ts";
-import { useArchive } from "./people/archive.ts";
-import { BatchWorkload } from "./people/batches.ts";
-import { FunctionWorkload } from "./people/functions.ts";
-import { Operations } from "./people/operations.ts";
-import { useSchedules } from "./people/schedules.ts";
-import { Workload } from "./people/workload.ts";
 import { actionRules } from "./rules/actions.ts";
 import { withArchiveRules } from "./rules/archive.ts";
 import { artifactRules } from "./rules/artifacts.ts";
@@ -38,6 +32,12 @@ import { workspaceRules } from "./rules/workspaces.ts";
 import { SimArchive } from "./sim-archive.ts";
 import { SimNode } from "./sim-node.ts";
 import type { Trace } from "./trace.ts";
+import { useArchive } from "./workloads/archive.ts";
+import { BatchWorkload } from "./workloads/batches.ts";
+import { FunctionWorkload } from "./workloads/functions.ts";
+import { Operations } from "./workloads/operations.ts";
+import { useSchedules } from "./workloads/schedules.ts";
+import { Workload } from "./workloads/workload.ts";
 import { namespace, type Violation, World } from "./world.ts";
 
 export interface SimulationOptions {

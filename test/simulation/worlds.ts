@@ -1,5 +1,5 @@
 /**
- * Declares the tests for a range of seeds. Only tests import it. `npm test` runs a few seeds, and `npm run test:local` runs
+ * Declares the tests for a range of seeds. Only tests import it. The integration tier runs a few seeds, and `.ci/full local` runs
  * more.
  */
 import { expect, test } from "vitest";

@@ -2,7 +2,7 @@ import type { Batch } from "#api/kinds/batch.ts";
 import { batches, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { calmWorld } from "#test/simulation/calm-world.ts";
-import { storeIn } from "#test/simulation/people/pools.ts";
+import { storeIn } from "#test/simulation/workloads/pools.ts";
 import { namespace, resourceOf } from "#test/simulation/world.ts";
 import { ExecutionLog } from "./executions.ts";
 import type { AttemptOutcome } from "./facts.ts";

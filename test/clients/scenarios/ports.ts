@@ -36,7 +36,7 @@ export const sessionScenarios: Scenarios = {
       expect(issued.url).toBe(`${issued.origin}/?kruntimes-token=${issued.token}`);
       expect(Date.parse(issued.expiresAt)).toBeLessThanOrEqual(Date.now() + 660_000);
       const url = new URL(issued.url);
-      // On Kubernetes, the domain has no DNS record. test/cluster/alone/ports.test.ts requests such URLs.
+      // On Kubernetes, the domain has no DNS record. test/extended/disruption/ports.test.ts requests such URLs.
       const isLocal = url.protocol === "http:";
       if (isLocal) expect(await bodyOf(request(url.port, `/data.txt${url.search}`, url.host))).toBe(content);
     }

@@ -1,4 +1,4 @@
-/** The faults that `npm run chaos` injects into this machine's cluster. */
+/** The faults that `.ci/full chaos` injects into this machine's cluster. */
 
 import { randomInt } from "node:crypto";
 import { rm, writeFile } from "node:fs/promises";

@@ -6,7 +6,7 @@ import { annotations, labels } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
-import { entryKey } from "../people/schedules.ts";
+import { entryKey } from "../workloads/schedules.ts";
 import { maxSkewMs, resourceOf, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 import { currentVersion, type Entry, minute, type ScheduledRun, trackEdits } from "./schedule-model.ts";

@@ -138,11 +138,11 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
 /** The blocks that no test of the guides runs, each with the reason. */
 export const exemptBlocks: readonly (BlockSelector & { readonly reason: string })[] = [
   { page: "README.md", contains: "npm ci", reason: ".ci/run runs these commands" },
-  { page: "README.md", contains: "install.sh", reason: "test/cluster/long/install.test.ts runs these commands" },
+  { page: "README.md", contains: "install.sh", reason: "test/extended/cluster/install.test.ts runs these commands" },
   {
     page: "docs/operations/installation.md",
     contains: "helm test",
-    reason: "test/cluster/long/install.test.ts runs this block",
+    reason: "test/extended/cluster/install.test.ts runs this block",
   },
   { page: "CONTRIBUTING.md", contains: "npm ci", reason: ".ci/run runs these commands" },
   {
@@ -153,19 +153,19 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
   {
     page: "docs/development/statecharts.md",
     contains: "statecharts:diff",
-    reason: "scripts/statecharts-diff.test.ts runs the command",
+    reason: "scripts/statecharts-diff.integration.test.ts runs the command",
   },
   {
     page: "docs/development/statecharts.md",
     contains: "statecharts:view",
-    reason: "test/console/statechart-explorer.test.ts runs the command",
+    reason: "test/integration/browser/statechart-explorer.test.ts runs the command",
   },
   { page: "docs/development/statecharts.md", contains: "--decisions", reason: "mutation testing takes too long" },
   ...["archive.secretName", "restore-archive", "annotate lease"].map((contains) => ({
     page: "docs/operations/archive-setup.md",
     contains,
     reason:
-      "it needs PostgreSQL; test/cluster/long/archive-outage.test.ts and archive-identity.test.ts run these commands",
+      "it needs PostgreSQL; test/extended/cluster/archive-outage.test.ts and archive-identity.test.ts run these commands",
   })),
   { page: "docs/operations/rollouts.md", contains: "argocd-cm", reason: "it needs Argo CD" },
   { page: "docs/operations/managed-clusters.md", contains: "oc adm policy", reason: "it needs OpenShift" },

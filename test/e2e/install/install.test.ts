@@ -1,0 +1,16 @@
+/** Runs first, so that all other tests find the platform installed. */
+
+import { expect, test } from "vitest";
+import { installPlatform, platformNamespace, release } from "#test/cluster/platform.ts";
+import { kubectl } from "#test/cluster/support.ts";
+import { removeRemains } from "./remains.ts";
+
+test("Helm installs the chart, and every component works", { timeout: 400_000 }, async () => {
+  await removeRemains();
+  await installPlatform();
+  for (const component of ["scheduler", "controller", "webhook"]) {
+    const deployment = `deployment/${release}-${component}`;
+    const output = await kubectl(["rollout", "status", deployment, "-n", platformNamespace, "--timeout=60s"]);
+    expect(output).toContain("successfully rolled out");
+  }
+});

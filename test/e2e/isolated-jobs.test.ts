@@ -1,0 +1,201 @@
+/** Jobs in dedicated Pods, with real containers, services and sudo. */
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { isTrue } from "#api/conditions.ts";
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { labels } from "#api/labels.ts";
+import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { pods } from "#kube/builtin.ts";
+import { KrtUser } from "#test/cluster/krt.ts";
+import { bashRuntime, installPlatform, podSpec, small } from "#test/cluster/platform.ts";
+import { script } from "#test/cluster/setup.ts";
+import { adminClient, apply, image, testNamespace, untilGone } from "#test/cluster/support.ts";
+import { tokenWith } from "#test/cluster/users.ts";
+import { claimOf, ownCluster, volumeFor } from "#test/cluster/volumes.ts";
+
+const jobImage = "localhost/kruntimes-cluster/job:1";
+const password = "a $(PORT) $$ secret";
+
+async function setUp(isolatedPods: NonNullable<RuntimeSpec["isolatedPods"]>, runtimeImage: string) {
+  const stack = new AsyncDisposableStack();
+  onTestFinished(() => stack.disposeAsync());
+  const enforce = isolatedPods.allowSudo ? "baseline" : "restricted";
+  const { name: namespace } = stack.use(await testNamespace("jobs", { "pod-security.kubernetes.io/enforce": enforce }));
+  const volume = stack.use(await volumeFor(namespace, "artifacts"));
+  const container = { name: "runtime", image: runtimeImage, imagePullPolicy: "IfNotPresent", resources: small };
+  const secret = {
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "workflow-secrets", namespace },
+    stringData: { DB: password },
+  };
+  await apply([
+    claimOf(namespace, "artifacts", volume),
+    secret,
+    bashRuntime(
+      namespace,
+      {
+        replicas: 0,
+        isolatedPods: { max: 3, allowedImages: ["localhost/kruntimes-cluster/*"], ...isolatedPods },
+        secrets: ["workflow-secrets"],
+        artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } },
+        template: { spec: podSpec({ containers: [container] }) },
+      },
+      "ubuntu-latest",
+    ),
+  ]);
+  const rules = [{ apiGroups: ["kruntimes.io", "logs.kruntimes.io"], resources: ["*"], verbs: ["*"] }];
+  const krt = stack.use(await KrtUser.make(async () => ({ token: await tokenWith(namespace, "author", rules) })));
+  const directory = await mkdtemp(join(tmpdir(), "krt-jobs-"));
+  stack.defer(() => rm(directory, { recursive: true }));
+  async function run(file: object, ...flags: string[]) {
+    await writeFile(join(directory, "ci.yml"), JSON.stringify(file));
+    const { stdout, stderr } = await krt.run([
+      "workflow",
+      "run",
+      "-n",
+      namespace,
+      "-f",
+      join(directory, "ci.yml"),
+      "--follow",
+      ...flags,
+    ]);
+    const [found] = (await adminClient().of(workflowRuns).list({ namespace })).items;
+    return { output: stdout + stderr, jobs: found?.status?.jobs ?? {} };
+  }
+  return { namespace, run, krt };
+}
+
+const native = (jobs: object) => ({
+  apiVersion: "kruntimes.io/v1alpha1",
+  kind: "WorkflowRun",
+  metadata: { name: "ci" },
+  spec: { jobs },
+});
+const ends = (jobs: Record<string, { phase: string; reason?: string }>) =>
+  Object.fromEntries(Object.entries(jobs).map(([id, { phase, reason }]) => [id, phase === "Failed" ? reason : phase]));
+
+describe.runIf(ownCluster)("an isolated job", () => {
+  beforeAll(async () => {
+    await installPlatform();
+    script("job-image.sh");
+  });
+
+  test("of a GitHub workflow runs in its container, and reaches its services by name and by mapped port", async () => {
+    const { namespace, run, krt } = await setUp({ warm: 1 }, image("kruntimes-bash"));
+    const service = { image: jobImage, env: { PASSWORD: "${{ secrets.DB }}" } };
+    const ping = (address: string) => `test "$(redis-cli ${address} ping)" = PONG`;
+    const job = {
+      "runs-on": "ubuntu-latest",
+      env: { REDISCLI_AUTH: "${{ secrets.DB }}" },
+      container: { image: jobImage, volumes: ["/:/host"], options: "--privileged" },
+      services: {
+        db: { ...service, ports: ["16379:6379"], options: `--health-cmd 'redis-cli -a "$PASSWORD" ping | grep PONG'` },
+        second: { image: jobImage, env: { PASSWORD: password, PORT: 7000 }, ports: [7000], volumes: ["/:/host"] },
+      },
+      steps: [
+        {
+          run: [ping("-h db"), ping("-p 16379"), ping("-h second -p ${{ job.services.second.ports[7000] }}")].join(
+            "\n",
+          ),
+        },
+        { run: "test ! -e /host && grep -qx 'CapEff:.0*' /proc/self/status && echo user $(id -u)" },
+      ],
+    };
+    const { output, jobs } = await run({ on: "push", jobs: { test: job } }, "--isolated");
+    expect(ends(jobs), output).toEqual({ test: "Succeeded" });
+    expect(output).toContain("user 65532");
+
+    const [step] = (await adminClient().of(runs).list({ namespace })).items;
+    const pod = await adminClient()
+      .of(pods)
+      .get({ namespace, name: step?.status?.assignedPod ?? "" });
+    const services = pod.spec.containers.filter(({ name }) => name.startsWith("service-"));
+    expect(services.map(({ volumeMounts = [] }) => volumeMounts)).toEqual([[], []]);
+    expect(services[0]?.env).toEqual([
+      { name: "PASSWORD", valueFrom: { secretKeyRef: expect.objectContaining({ key: "DB" }) } },
+    ]);
+    await untilGone(adminClient(), pods, pod.metadata);
+    // The warm Pod reads the stored logs, including that of the first step, which printed nothing.
+    const logs = await krt.run(["logs", "-n", namespace, `workflowrun/${step?.metadata.labels?.[labels.workflowRun]}`]);
+    expect(logs, logs.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining("user 65532") });
+    expect((await adminClient().of(persistentWorkspaces).list({ namespace })).items).toEqual([]);
+  });
+
+  test("fails with the cause if its Pod cannot start, and the Runtime stays healthy", async () => {
+    const { namespace, run } = await setUp({ defaultForJobs: true }, image("kruntimes-bash"));
+    const job = (more: object) => ({ "runs-on": "ubuntu-latest", steps: [{ run: "true" }], ...more });
+    const db = { image: jobImage, ports: [6379] };
+    const { output, jobs } = await run(
+      native({
+        forbidden: job({ container: "debian:bookworm-slim" }),
+        exits: job({ services: { db } }),
+        // The Pod becomes ready before this service exits.
+        late: job({ services: { slow: { ...db, env: { DELAY: "12" } } } }),
+        clash: job({ services: { a: db, b: db } }),
+      }),
+    );
+    expect(ends(jobs), output).toEqual({
+      forbidden: "PodStartFailed",
+      exits: "PodStartFailed",
+      late: "PodStartFailed",
+      clash: "ExpressionFailed",
+    });
+    expect(output).toMatch(/does not allow the image debian:bookworm-slim/);
+    expect(output).toMatch(/the service db exited with code 2 .*set a password/s);
+    expect(jobs.late?.message).toMatch(/the service slow exited with code 2 .*set a password/s);
+    expect(output).toMatch(/a and b both use port 6379/);
+    const runtime = await adminClient().of(runtimes).get({ namespace, name: "ubuntu-latest" });
+    expect(isTrue(runtime.status?.conditions, "Degraded")).toBe(false);
+  });
+
+  test("can use sudo, but root cannot reach the agent's files, and its files and processes are handled", async () => {
+    const { namespace, run } = await setUp({ defaultForJobs: true, allowSudo: true }, jobImage);
+    const privateTree = 'umask 077; mkdir -p "$0/out/sub" kept/sub; echo root > "$0/out/sub/file"; touch kept/sub/file';
+    // The agent's token, Secrets and store are in other mounts, and its process is in another namespace.
+    const confined = [
+      "test ! -e /var/run/secrets/kubernetes.io -a ! -e /references -a ! -e /artifacts",
+      "! grep -qs 'kruntimes.mjs.[a]gent' /proc/[0-9]*/cmdline",
+      "! mknod /tmp/disk b 8 0",
+      "! touch /kruntimes/file",
+      "test $((0x$(sed -n 's/CapBnd:.//p' /proc/self/status) & (1 << 13))) = 0",
+    ].join(" && ");
+    const download = { from: "jobs.sudo.artifacts.out", path: "out" };
+    const { output, jobs } = await run(
+      native({
+        sudo: {
+          "runs-on": "ubuntu-latest",
+          env: { CONFINED: confined, TREE: privateTree },
+          steps: [
+            { run: 'test "$(id -u) $(sudo id -u)" = "65532 0"; sudo sh -c "$CONFINED"' },
+            { run: 'sudo sh -c "$TREE" "$KRUNTIME_ARTIFACTS_DIR"' },
+            { id: "hangs", run: "sudo sh -c 'trap \"\" TERM; sleep 1000'", timeout: "3s", "continue-on-error": true },
+            { run: "! grep -qs 'slee[p].1000' /proc/[0-9]*/cmdline" },
+          ],
+        },
+        root: {
+          "runs-on": "ubuntu-latest",
+          needs: "sudo",
+          container: jobImage,
+          env: { CONFINED: confined },
+          services: { db: { image: jobImage, env: { PASSWORD: "p" }, ports: [6379] } },
+          steps: [
+            {
+              run: 'test "$(id -u)" = 0; sh -c "$CONFINED"; git init -q; git status; redis-cli -h db -a p ping | grep PONG',
+            },
+            { artifacts: [download], run: "grep root out/sub/file" },
+          ],
+        },
+      }),
+    );
+    expect(ends(jobs), output).toEqual({ sudo: "Succeeded", root: "Succeeded" });
+    expect(jobs.sudo?.steps?.[2]).toMatchObject({ reason: "Timeout" });
+    // The agent has removed root's files while the Pod still exists.
+    const left = async () => (await adminClient().of(persistentWorkspaces).list({ namespace })).items.length;
+    await expect.poll(left, { timeout: 60_000 }).toBe(0);
+    const { items } = await adminClient().of(pods).list({ namespace, labelSelector: labels.isolation });
+    expect(items.filter(({ metadata }) => metadata.deletionTimestamp === undefined)).not.toEqual([]);
+  });
+});

@@ -1,0 +1,111 @@
+/** Tests sessions on a real cluster, with the platform image and the caller's permissions. */
+
+import { afterAll, beforeAll, expect, inject, test } from "vitest";
+import { runtimes } from "#api/resources.ts";
+import { networkPolicies, pods } from "#kube/builtin.ts";
+import { systemClock, systemRandom } from "#kube/system.ts";
+import type { ClientContext } from "#sdk/context.ts";
+import { openSession } from "#sdk/sessions/open.ts";
+import { KrtUser } from "#test/cluster/krt.ts";
+import { bashRuntime, installPlatform, platformNamespace, podsOf, readyRuntime } from "#test/cluster/platform.ts";
+import { adminClient, type TestNamespace, testNamespace, untilGone } from "#test/cluster/support.ts";
+import { inSessions, onRuns, readAll, tokenWith } from "#test/cluster/users.ts";
+import { krtHere } from "#test/integration/support/krt-in-process.ts";
+
+let namespace: TestNamespace;
+beforeAll(async () => {
+  await installPlatform();
+  namespace = await testNamespace("sessions");
+  await readyRuntime(adminClient(), bashRuntime(namespace.name, { confinement: "BestEffort" }));
+});
+afterAll(() => namespace[Symbol.asyncDispose]());
+
+const context = (): ClientContext => ({
+  client: adminClient(),
+  namespace: namespace.name,
+  clock: systemClock,
+  random: systemRandom,
+});
+
+test("commands, files and terminals of a session work in a Pod", async () => {
+  await using session = await openSession({ runtime: "bash", env: { WHO: "you" } }, context());
+  const input = "x".repeat(3_000_000);
+  await session.writeFile("deep/file", input);
+  expect(await session.exec("echo $WHO; wc -c < deep/file; exit 3")).toMatchObject({
+    exitCode: 3,
+    stdout: "you\n3000000\n",
+  });
+  expect((await session.readFile("deep/file")).byteLength).toBe(input.length);
+
+  const terminal = session.spawn(["stty", "size"], { terminal: { columns: 101, rows: 33 } });
+  let printed = "";
+  for await (const { data } of terminal.output) printed += data.toString();
+  expect(printed.trim()).toBe("33 101");
+
+  await session.close();
+  expect((await session.run.wait()).status?.phase).toBe("Succeeded");
+});
+
+test("krt needs both get on the named runs/session and get on runs", async () => {
+  await using mine = await openSession({ runtime: "bash", name: "mine" }, context());
+  await using other = await openSession({ runtime: "bash", name: "other" }, context());
+  const one = { ...inSessions, resourceNames: [mine.run.name] };
+  const exec = async (user: string, rules: readonly object[], session: string) => {
+    await using krt = await KrtUser.make(async () => ({ token: await tokenWith(namespace.name, user, rules) }));
+    return await krt.run(["session", "exec", "-n", namespace.name, session, "--", "echo", "in"]);
+  };
+  expect(await exec("both", [one, onRuns("get")], "mine")).toEqual({ code: 0, stdout: "in\n", stderr: "" });
+  const denied = (what: RegExp) => ({ stdout: "", stderr: expect.stringMatching(what) });
+  expect(await exec("both", [one, onRuns("get")], other.run.name)).toMatchObject(denied(/runs\/session/));
+  expect(await exec("reader", [onRuns("get", "list", "watch")], "mine")).toMatchObject(denied(/runs\/session/));
+  expect(await exec("blind", [one], "mine")).toMatchObject(denied(/get.*runs/));
+});
+
+test("by default a role with get on everything can connect, and krt doctor names it", async () => {
+  await using session = await openSession({ runtime: "bash" }, context());
+  await using krt = await KrtUser.make(async () => ({ token: await tokenWith(namespace.name, "auditor", [readAll]) }));
+  expect((await krt.run(["session", "exec", "-n", namespace.name, session.run.name, "--", "echo", "in"])).stdout).toBe(
+    "in\n",
+  );
+  const { out } = await krtHere(inject("kubeconfig"), ["doctor", "-n", namespace.name]);
+  expect(out).toContain(`sessions: Role ${namespace.name}/auditor can run commands in sessions`);
+  expect(out).not.toMatch(/ClusterRole (system:|cluster-admin|edit|view)/);
+});
+
+test("a program in the Pod cannot use the session port, which the NetworkPolicy opens only to the platform", async () => {
+  await using session = await openSession({ runtime: "bash" }, context());
+  const { metadata, status } = await session.run.get();
+  const asked = await session.exec([
+    "curl",
+    "-ks",
+    "-w",
+    "%{http_code}",
+    `${status?.endpoint?.url}/runs/${metadata.uid}/session`,
+  ]);
+  // Exit code 7 would mean that the port is closed.
+  expect([asked.stdout, asked.exitCode === 7]).toEqual(["000", false]);
+  const { spec } = await adminClient().of(networkPolicies).get({ namespace: namespace.name, name: "runtime-bash" });
+  const from = ["run-extension-api", "gateway"].map((component) => ({
+    namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": platformNamespace } },
+    podSelector: { matchLabels: { "app.kubernetes.io/component": component } },
+  }));
+  expect(spec).toMatchObject({ ingress: [{ ports: [{ port: 10845 }], from }] });
+});
+
+test("an isolated session gets a warm Pod, which is replaced while it runs and deleted afterwards", async () => {
+  const client = adminClient();
+  await client.of(runtimes).create(bashRuntime(namespace.name, { replicas: 0, isolatedPods: { warm: 1 } }, "apart"));
+  const first = await openSession({ runtime: "apart", isolation: "Pod" }, context());
+  await first.exec("touch /tmp/left");
+  await expect.poll(() => podsOf(client, namespace.name, "apart"), { timeout: 60_000 }).toHaveLength(2);
+  await first.close();
+  await using second = await openSession({ runtime: "apart", isolation: "Pod" }, context());
+  expect((await second.exec("test -e /tmp/left")).exitCode).toBe(1);
+  await untilGone(
+    client,
+    pods,
+    { namespace: namespace.name, name: (await first.run.wait()).status?.assignedPod ?? "" },
+    120_000,
+  );
+  expect((await second.exec("echo still")).stdout).toBe("still\n");
+}, 240_000);
