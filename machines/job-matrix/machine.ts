@@ -1,6 +1,8 @@
-import { type SnapshotFrom, setup } from "xstate";
+import { emit, type SnapshotFrom, setup } from "xstate";
 import { type FormerInstance, JobStatus } from "#api/kinds/workflow-run.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
 import { parseTime } from "#util/time.ts";
+import type { StopRequest } from "../job/cancel.ts";
 import { newJob } from "../job/machine.ts";
 import { awaitsNeeds, failsByIf, finished, type JobTurnEvent, needsGuards, skipsByIf } from "../job/start.ts";
 import * as moves from "../job/status.ts";
@@ -10,7 +12,7 @@ import { stored } from "../lib/persist.ts";
 import { notSucceeded } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step/status.ts";
-import { failsRun, isBad, sumOfJobs } from "../work/derive.ts";
+import { failsRun, isBad } from "../work/derive.ts";
 import { failsToStart } from "../work/start.ts";
 
 /** The reasons why a matrix job fails. The job takes its instance's reason if that is more specific than JobFailed. */
@@ -27,12 +29,30 @@ export type JobMatrixEvent =
 
 interface Instances {
   readonly instances: readonly (readonly [id: string, status: JobStatus])[];
+  /** The value of `strategy.fail-fast`. */
+  readonly failFast?: boolean;
+  readonly runAttempt?: number | undefined;
   /** The merged outputs, once all instances have finished. Absent if they do not fit into the status. */
   readonly outputs?: Record<string, string>;
   /** Why the workflow is stopping. */
   readonly ending?: { readonly reason: moves.JobCancelReason; readonly message: string };
   readonly now: number;
 }
+
+/** Send CANCEL to the unfinished instances. */
+export type JobMatrixEffect = { type: "cancelInstances"; request: StopRequest };
+
+const isUnfinished = ({ instances }: Instances) => instances.some(([, { phase }]) => !hasEnded(phase));
+
+/** An instance that a Retry has kept is not a trigger. Nor is a superseded instance, because GitHub treats it as cancelled. */
+const failFastTrigger = ({ instances, runAttempt = 1 }: Instances) =>
+  instances.find(
+    ([, job]) =>
+      job.phase === "Failed" &&
+      isBad(job) &&
+      job.reason !== "Superseded" &&
+      (job.opened?.runAttempt ?? 1) === runAttempt,
+  );
 
 /** Returns the instance that failed first. */
 function firstFailed(
@@ -69,14 +89,23 @@ export const jobMatrixMachine = setup({
   types: {
     context: {} as JobMatrixContext,
     events: {} as JobMatrixEvent,
+    emitted: {} as JobMatrixEffect,
     tags: {} as "terminal",
     transitionMeta: {} as TransitionMeta,
   },
+  actions: {
+    cancelInstances: emit((_, event: Instances): JobMatrixEffect => {
+      const message = `job ${failFastTrigger(event)?.[0]} failed, so fail-fast cancelled the other instances`;
+      return { type: "cancelInstances", request: { reason: "InstanceFailed", message } };
+    }),
+  },
   guards: {
     ...needsGuards,
+    /** `fail-fast` is on, an instance failed in this attempt of the run without `continue-on-error`, and another is unfinished. */
+    failsFast: (_, event: Instances) =>
+      event.failFast === true && failFastTrigger(event) !== undefined && isUnfinished(event),
     /** At least one instance has not finished. */
-    anInstanceIsUnfinished: (_, { instances }: Instances) =>
-      sumOfJobs(instances.map(([, status]) => status)) === "Open",
+    anInstanceIsUnfinished: (_, event: Instances) => isUnfinished(event),
     /** The workflow is stopping, the stop cancelled or skipped an instance, and no instance failed. */
     stoppedWithoutFailure: (_, { instances, ending }: Instances) =>
       ending !== undefined && firstFailed(instances) === undefined && instances.some(([, status]) => failsRun(status)),
@@ -109,6 +138,12 @@ export const jobMatrixMachine = setup({
       description: "The instances are running or waiting to start.",
       on: {
         INSTANCES_SEEN: [
+          {
+            guard: { type: "failsFast", params: ({ event }) => event },
+            actions: { type: "cancelInstances", params: ({ event }) => event },
+            description: "An instance failed, so the other instances are asked to stop.",
+            meta: { writer: "controller" },
+          },
           {
             guard: { type: "anInstanceIsUnfinished", params: ({ event }) => event },
             description: "The job waits for all of its instances.",

@@ -1,7 +1,5 @@
-/** Decides which jobs a request to stop applies to. */
-import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { write } from "../lib/write.ts";
-import { isBad } from "../work/derive.ts";
+import { cleanupMs } from "../work/cleanup.ts";
 import { facts, type IfResult, type Move, type Why } from "../work/start.ts";
 import * as moves from "./status.ts";
 
@@ -15,8 +13,8 @@ export interface CancelFacts extends StopRequest, Partial<Pick<IfResult, "checks
   readonly allowsCleanup?: boolean;
   /** The job's dependencies have finished, and its `if` would be true if the run were not stopping. */
   readonly trueWithoutStop?: boolean;
-  /** The run has timed out, and the job's time for cleanup has passed. */
-  readonly isOutOfTime?: boolean;
+  /** If the run has timed out, the milliseconds since then, or since the job's last dependency finished. */
+  readonly cleanupUsedMs?: number;
   /** A second request, from the job's matrix or concurrency group. It also applies to cleanup jobs. */
   readonly otherRequest?: StopRequest;
 }
@@ -27,7 +25,8 @@ type Stop = Move<moves.JobFields, Why<moves.JobCancelReason>>;
 /** Returns the request that applies to a waiting job. The value of `if` counts only once the dependencies have finished. */
 function requestWhileWaiting(seen: CancelFacts): StopRequest | undefined {
   const isExcludedByStop = seen.trueWithoutStop && seen.value === false;
-  return seen.allowsCleanup && seen.checksStatus && !isExcludedByStop && !seen.isOutOfTime ? seen.otherRequest : seen;
+  const hasTime = (seen.cleanupUsedMs ?? 0) < cleanupMs;
+  return seen.allowsCleanup && seen.checksStatus && !isExcludedByStop && hasTime ? seen.otherRequest : seen;
 }
 
 /** Returns the request that applies to a job that has left Waiting. */
@@ -82,10 +81,3 @@ export const endsQueued = [
   },
   { ...skipsWaiting, ...unlessCleanupJob(moves.end) },
 ] as const;
-
-/**
- * Whether an instance triggers fail-fast. An instance that a Retry has kept does not. Nor does a superseded instance,
- * because GitHub treats it as cancelled.
- */
-export const triggersFailFast = (job: JobStatus, runAttempt = 1): boolean =>
-  job.phase === "Failed" && job.reason !== "Superseded" && isBad(job) && (job.opened?.runAttempt ?? 1) === runAttempt;

@@ -169,7 +169,7 @@ export const jobMachine = charts.createMachine({
         },
         STEPS_ENDED: [
           {
-            guard: "stoppedOnRequest",
+            guard: { type: "stoppedOnRequest", params: ({ event }) => event },
             target: "Cancelled",
             actions: write(moves.stopped, { continued: false }),
             description:
@@ -185,7 +185,7 @@ export const jobMachine = charts.createMachine({
             meta: { writer: "controller", reason: "BackingOff" },
           },
           {
-            guard: "noStepIsActive",
+            guard: { type: "noStepIsActive", params: ({ event }) => event },
             target: "Failed",
             actions: write(moves.stopped),
             description: "The job could not continue, and no running or cleanup steps remain.",

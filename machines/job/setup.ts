@@ -3,8 +3,8 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import type { TransitionMeta } from "../lib/meta.ts";
 import { hasNamesLeft } from "../step/status.ts";
-import { type ChainEvent, chainGuards, hasFailed, type StepsFinished } from "../work/chain.ts";
-import { cleanupGuards, type SuspensionEvent } from "../work/cleanup.ts";
+import { type ChainEvent, chainGuards, hasFailed, hasStopped, type StepsFinished } from "../work/chain.ts";
+import { type CleanupFacts, cleanupGuards, type SuspensionEvent } from "../work/cleanup.ts";
 import { hasStepToStart, isActive, noStepEnded } from "../work/derive.ts";
 import {
   hasAttemptsLeft,
@@ -92,9 +92,9 @@ export const charts = setup({
     /** The steps differ from the stored status, and one of them is a waiting gate. */
     aGateIsWaiting: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
       moves.stepsChanged(context.status, event) && event.steps.some(({ phase }) => phase === "Suspended"),
-    /** No step is active, and the workflow asked the job to stop. */
-    stoppedOnRequest: ({ context }) =>
-      !(context.status.steps ?? []).some(isActive) && moves.isCancelReason(context.status.reason),
+    /** No step is active or may still clean up, and the workflow asked the job to stop. */
+    stoppedOnRequest: ({ context }, end: CleanupFacts) =>
+      hasStopped(context.status, end) && moves.isCancelReason(context.status.reason),
     /** The run, or a run that called it, is suspended. */
     runIsSuspended: (_, { isSuspended }: { isSuspended: boolean }) => isSuspended,
     /** A step or an output has failed, `retry` allows another attempt, and nobody rejected or stopped the work. */
@@ -103,9 +103,9 @@ export const charts = setup({
     /** The next step needs the lost files, `retry` allows another attempt, and nobody rejected or stopped the work. */
     blockedWithAttemptsLeft: ({ context }, end: moves.RetryFacts) =>
       hasStepToStart(context.status.steps ?? []) && hasAttemptsLeft(context.status, end),
-    /** No step is active, `retry` allows another attempt, and nobody rejected or stopped the work. */
-    stoppedWithAttemptsLeft: ({ context }, end: moves.RetryFacts) =>
-      !(context.status.steps ?? []).some(isActive) && hasAttemptsLeft(context.status, end),
+    /** No step is active or may still clean up, `retry` allows another attempt, and nobody rejected or stopped the work. */
+    stoppedWithAttemptsLeft: ({ context }, end: CleanupFacts & moves.RetryFacts) =>
+      hasStopped(context.status, end) && hasAttemptsLeft(context.status, end),
     /** A step has yet to start. */
     aStepIsWaiting: ({ context }) => (context.status.steps ?? []).some(({ phase }) => phase === "Waiting"),
     /** Only skipped steps have ended, so no files can be lost. */

@@ -8,12 +8,12 @@ import type { TransitionMeta } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
+import { type StepCancelFacts, stepCancelGuards, unlessCleanupStep } from "../step/cancel.ts";
 import { newStep } from "../step/machine.ts";
 import { awaitsTurn, finished, type RetryEvent, type TurnEvent, turnGuards } from "../step/start.ts";
 import * as moves from "../step/status.ts";
-import { type ChainEvent, chainGuards, followsSteps } from "../work/chain.ts";
-import { cleanupGuards, pausesCleanup, type SuspensionEvent } from "../work/cleanup.ts";
-import { isActive } from "../work/derive.ts";
+import { type ChainEvent, chainGuards, followsSteps, hasStopped } from "../work/chain.ts";
+import { type CleanupFacts, cleanupGuards, pausesCleanup, type SuspensionEvent } from "../work/cleanup.ts";
 
 /** The status of a step of an Action, as computed by its own statechart. */
 export type ActionStepStatus = NonNullable<StepStatus["steps"]>[number];
@@ -30,8 +30,8 @@ export type StepActionEvent =
   | SuspensionEvent
   /** The step exceeded its timeout. */
   | { type: "TIME_OUT"; message: string; now: number }
-  /** The step must stop. */
-  | { type: "CANCEL" };
+  /** The step's job is stopping. */
+  | ({ type: "CANCEL" } & StepCancelFacts);
 
 export interface StepActionContext {
   /** The status without the phase, which is the state. */
@@ -85,11 +85,13 @@ export const stepActionMachine = setup({
     ...chainGuards,
     ...cleanupGuards,
     ...turnGuards,
+    ...stepCancelGuards,
     /** A step differs from the stored status. */
     stepsChanged: ({ context }, { steps }: { steps: readonly ActionStepStatus[] }) =>
       !jsonEqual(stepsOf(context.status), steps),
-    /** No step is active, and the timeout caused the stop. */
-    timedOut: ({ context }) => !stepsOf(context.status).some(isActive) && context.status.reason === "Timeout",
+    /** No step is active or may still clean up, and the timeout caused the stop. */
+    timedOut: ({ context }, event: CleanupFacts) =>
+      hasStopped(context.status, event) && context.status.reason === "Timeout",
   },
 }).createMachine({
   id: "step-action",
@@ -119,11 +121,10 @@ export const stepActionMachine = setup({
           meta: { writer: "controller" },
         },
         STEPS_FINISHED: chain.STEPS_FINISHED,
-        CANCEL: {
+        CANCEL: unlessCleanupStep("The workflow is stopping. The Action's running step is asked to stop.", {
           target: "Stopping",
-          description: "The workflow is stopping. The Action's running step is asked to stop.",
           meta: { writer: "controller" },
-        },
+        }),
         TIME_OUT: {
           target: "Stopping",
           actions: write(timeOut),
@@ -146,14 +147,14 @@ export const stepActionMachine = setup({
         },
         STEPS_ENDED: [
           {
-            guard: "timedOut",
+            guard: { type: "timedOut", params: ({ event }) => event },
             target: "Failed",
             actions: write(failTimedOut),
             description: "The step timed out, and no running or cleanup steps remain.",
             meta: { writer: "controller", reason: "Timeout" },
           },
           {
-            guard: "noStepIsActive",
+            guard: { type: "noStepIsActive", params: ({ event }) => event },
             target: "Cancelled",
             actions: write(cancel),
             description: "The step has stopped at the workflow's request, and no running or cleanup steps remain.",

@@ -6,6 +6,7 @@ import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import { type AbsenceEvent, childGuards, followsChild } from "../work/child.ts";
 import { failsToStart } from "../work/start.ts";
+import { type StepCancelFacts, stepCancelGuards, unlessCleanupStep } from "./cancel.ts";
 import { awaitsTurn, finished, type RetryEvent, type TurnEvent, turnGuards } from "./start.ts";
 import * as moves from "./status.ts";
 
@@ -38,7 +39,7 @@ export type StepEvent =
   /** The Run has no `spec.termination`. */
   | { type: "TERMINATION_MISSING" }
   /** The step's parent asks it to stop. */
-  | { type: "CANCEL" };
+  | ({ type: "CANCEL" } & StepCancelFacts);
 
 /** `step` is the name of the step. */
 export type StepEffect =
@@ -92,6 +93,7 @@ export const stepMachine = setup({
   guards: {
     ...childGuards,
     ...turnGuards,
+    ...stepCancelGuards,
     /** The Run is not recorded as seen yet, has a new waiting reason, or is being retried. */
     childStatusChanged: ({ context }, seen: moves.ChildObservation) => moves.observationChanged(context.status, seen),
   },
@@ -138,12 +140,11 @@ export const stepMachine = setup({
           meta: { writer: "controller", reason: "ConditionNotMet" },
         },
         NAME_TAKEN: child.NAME_TAKEN,
-        CANCEL: {
+        CANCEL: unlessCleanupStep("The workflow is stopping. The Run is asked to terminate.", {
           target: "Stopping",
           actions: "cancelRun",
-          description: "The workflow is stopping. The Run is asked to terminate.",
           meta: { writer: "controller" },
-        },
+        }),
         CHILD_REFUSED: child.CHILD_REFUSED,
         WORKSPACE_LOST: {
           target: "Failed",

@@ -1,19 +1,13 @@
 /** Decides whether the next step of a job or an Action waits, is skipped or starts. */
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { write } from "../lib/write.ts";
+import { type CleanupFacts, isCleaningUp } from "../work/cleanup.ts";
 import { facts, type IfResult, ifGuards } from "../work/start.ts";
 import * as moves from "./status.ts";
 
-/**
- * Which steps may run: all steps that are due, only the steps whose `if` is true even though the job must end, or none.
- * As on GitHub, `if` is evaluated again for a running step, so a step with `always()` is not cancelled.
- */
-export type Course = "continues" | "cleans up" | "ends";
-
 /** The surroundings of a step whose predecessors have all finished. */
-export interface Turn extends IfResult {
+export interface Turn extends IfResult, Required<CleanupFacts> {
   readonly job: Pick<JobStatus, "phase" | "reason"> & { readonly message: string };
-  readonly course: Course;
   readonly isSuspended: boolean;
   /** The parent has to end, and is notified later in this pass. */
   readonly isAboutToEnd: boolean;
@@ -26,8 +20,8 @@ export type TurnEvent =
   /** All earlier steps have finished. */
   { type: "TURN_SEEN" } & Turn;
 
-const isExcludedFromCleanup = ({ course, checksStatus, isGate }: Turn): boolean =>
-  course === "cleans up" && (!checksStatus || isGate);
+const isExcludedFromCleanup = ({ stopping, checksStatus, isGate }: Turn): boolean =>
+  stopping.length > 0 && (!checksStatus || isGate);
 
 export const turnGuards = {
   ...ifGuards,
@@ -37,7 +31,7 @@ export const turnGuards = {
    */
   jobIsHeldOrEnding: (_: unknown, turn: Turn) =>
     (turn.job.phase !== "Running" && turn.job.phase !== "Stopping") ||
-    turn.course === "ends" ||
+    (turn.stopping.length > 0 && !isCleaningUp(turn)) ||
     turn.isSuspended ||
     (turn.isAboutToEnd && turn.value === true && !isExcludedFromCleanup(turn)),
   /** The job is stopping, and the step is a gate or its `if` has no status function. */

@@ -6,6 +6,7 @@ import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { causeOf, type OutputsFailedReason, type RetryFacts, skipWaiting } from "../job/status.ts";
 import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step/status.ts";
+import { type CleanupFacts, isCleaningUp } from "./cleanup.ts";
 import { hasStepToStart, isActive, sumOfSteps } from "./derive.ts";
 import { facts, type Move, type Why } from "./start.ts";
 
@@ -22,8 +23,8 @@ export type ChainEvent =
   | ({ type: "STEPS_FINISHED" } & StepsFinished)
   /** The job's files were lost after a step had used them. */
   | ({ type: "WORKSPACE_LOST"; message: string } & End)
-  /** The sequence is stopping, and no active or cleanup steps remain. */
-  | ({ type: "STEPS_ENDED" } & End);
+  /** The sequence is stopping, and no step is active. */
+  | ({ type: "STEPS_ENDED" } & End & CleanupFacts);
 
 type WithSteps = { readonly steps?: StepStatus[] };
 type Of = { readonly context: { readonly status: WithSteps } };
@@ -33,6 +34,10 @@ export function hasFailed({ steps = [] }: WithSteps, { reason }: StepsFinished):
   const sum = sumOfSteps(steps);
   return sum === "Failed" || (sum === "Succeeded" && reason !== undefined);
 }
+
+/** Whether a stopping sequence has finished. A cleanup step may still be waiting for a Runtime, or for a Resume. */
+export const hasStopped = ({ steps = [] }: WithSteps, event: CleanupFacts): boolean =>
+  !steps.some((step) => isActive(step) || (step.phase === "Waiting" && isCleaningUp(event)));
 
 /** Adds the cause of the failure to the event. The cause is the first unsuccessful step, unless an output has failed. */
 export const withCause =
@@ -47,8 +52,8 @@ export const chainGuards = {
   aStepOrOutputFailed: ({ context }: Of, end: StepsFinished) => hasFailed(context.status, end),
   /** A step is running, suspended or stopping. */
   aStepIsActive: ({ context }: Of) => (context.status.steps ?? []).some(isActive),
-  /** No step is running, suspended or stopping. */
-  noStepIsActive: ({ context }: Of) => !(context.status.steps ?? []).some(isActive),
+  /** No step is running, suspended or stopping, and no waiting step may still clean up. */
+  noStepIsActive: ({ context }: Of, event: CleanupFacts) => hasStopped(context.status, event),
   /** No step is active, and another step that needs the files has yet to start. */
   hasStepToStart: ({ context }: Of) => hasStepToStart(context.status.steps ?? []),
 };

@@ -1,8 +1,7 @@
 /** The time that a job, or a step that uses an Action, has for its cleanup steps. */
-import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, StepPhase } from "#api/kinds/workflow-run.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { write } from "../lib/write.ts";
-import type { Course } from "../step/start.ts";
 import { facts } from "./start.ts";
 
 /** How long cleanup may take, in milliseconds. GitHub allows the same time. */
@@ -10,6 +9,34 @@ export const cleanupMs = 300_000;
 
 type CleanupTimes = Pick<JobStatus, "stopTime" | "pauseTime">;
 type Of = { readonly context: { readonly status: CleanupTimes } };
+
+/** The facts about a stopping job, or about a stopping step that uses an Action. */
+export interface StoppingParent {
+  /** The time since `stopTime`, without suspensions. Absent if the parent stopped for a reason that allows no cleanup. */
+  readonly cleanupUsedMs?: number;
+  readonly steps: readonly StepPhase[];
+  readonly hasFiles: boolean;
+  readonly isTerminating: boolean;
+}
+
+export interface CleanupFacts {
+  /** The job and the Action around the steps, if they are stopping. */
+  readonly stopping?: readonly StoppingParent[];
+}
+
+export const isPastCleanupDeadline = ({ stopping = [] }: CleanupFacts): boolean =>
+  stopping.some(({ cleanupUsedMs = 0 }) => cleanupUsedMs >= cleanupMs);
+
+/** Cleanup is possible only after a step has started, and only while the job's files exist. */
+const allowsCleanup = ({ cleanupUsedMs, steps, hasFiles, isTerminating }: StoppingParent): boolean =>
+  cleanupUsedMs !== undefined &&
+  hasFiles &&
+  !isTerminating &&
+  steps.some((phase) => phase !== "Waiting" && phase !== "Skipped");
+
+/** Whether a parent is stopping, and cleanup steps may run. */
+export const isCleaningUp = ({ stopping = [] }: CleanupFacts): boolean =>
+  stopping.length > 0 && stopping.every(allowsCleanup) && !isPastCleanupDeadline({ stopping });
 
 export type SuspensionEvent =
   /** Whether the run, or a run that called it, is suspended. */
@@ -28,7 +55,8 @@ export const cleanupGuards = {
 export function pausesCleanup<Fields extends CleanupTimes>() {
   const pause = (fields: Fields, { now }: SuspensionEvent): Fields => ({ ...fields, pauseTime: timestamp(now) });
   const resume = (fields: Fields, { now }: SuspensionEvent): Fields => {
-    const resumed = { ...fields, stopTime: timestamp(now - usedBeforePause(fields)) };
+    const usedMs = (parseTime(fields.pauseTime) ?? 0) - (parseTime(fields.stopTime) ?? 0);
+    const resumed = { ...fields, stopTime: timestamp(now - usedMs) };
     delete resumed.pauseTime;
     return resumed;
   };
@@ -46,26 +74,4 @@ export function pausesCleanup<Fields extends CleanupTimes>() {
       meta: { writer: "controller" },
     },
   ] as const;
-}
-
-const usedBeforePause = ({ stopTime, pauseTime }: CleanupTimes): number =>
-  (parseTime(pauseTime) ?? 0) - (parseTime(stopTime) ?? 0);
-
-interface CleanupFacts {
-  readonly isTerminating: boolean;
-  readonly hasFiles: () => boolean;
-  readonly hasPassed: (deadline: number) => boolean;
-}
-
-/** Determines which steps may run. Cleanup is possible only after a step has started, and only while the job's files exist. */
-export function decideCourse(
-  parent: CleanupTimes & Pick<JobStatus, "phase" | "steps">,
-  { isTerminating, hasFiles, hasPassed }: CleanupFacts,
-): Course {
-  if (parent.phase !== "Stopping") return "continues";
-  const since = parseTime(parent.stopTime);
-  if (since === undefined) return "ends";
-  const hasTime = parent.pauseTime === undefined ? !hasPassed(since + cleanupMs) : usedBeforePause(parent) < cleanupMs;
-  const hasStarted = parent.steps?.some(({ phase }) => phase !== "Waiting" && phase !== "Skipped");
-  return hasTime && !isTerminating && hasStarted && hasFiles() ? "cleans up" : "ends";
 }

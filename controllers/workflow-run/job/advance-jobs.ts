@@ -1,12 +1,9 @@
 import type { ConcurrencyStatus, JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { PassTime } from "#kube/pass-time.ts";
-import { triggersFailFast } from "#machines/job/cancel.ts";
 import { newJob } from "#machines/job/machine.ts";
 import { hasFreeSlot, type Slots } from "#machines/job/start.ts";
-import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "#machines/job-matrix/machine.ts";
-import { nextEvent } from "#machines/lib/observe.ts";
-import { settle } from "#machines/lib/settle.ts";
+import { jobMatrixStatus } from "#machines/job-matrix/machine.ts";
 import type { Work } from "#util/work.ts";
 import { instanceKey } from "#workflows/matrix.ts";
 import type { JobPlan, RunValues, StrategyPlan, WorkflowPlan } from "#workflows/plan.ts";
@@ -19,7 +16,7 @@ import { type AnyJobEffect, reconcileJob } from "./advance.ts";
 import { type Backlog, backlogOf, currentRunName } from "./backlog.ts";
 import { headOf, type JobContext, valuesOf } from "./context.ts";
 import { instancesIn, newInstance } from "./instances.ts";
-import { jobMatrixObservers, matrixSeen } from "./observe-matrix.ts";
+import { matrixSeen, requestToInstances, settleMatrix } from "./observe-matrix.ts";
 import { cancelFacts, type Ending } from "./observe-start.ts";
 
 export type EffectOfJob = AnyJobEffect & { readonly job: string };
@@ -157,7 +154,7 @@ function* advanceMatrix(pass: Pass, job: JobPlan, strategy: StrategyPlan): Work<
   const jobChanged = advanceGroup(pass, job, strategy);
   const { instances = 0, phase } = memberOf(pass.jobs, job.id) ?? newJob();
   if (phase !== "Running") return jobChanged;
-  const instancesChanged = yield* advanceInstances(pass, job, instances);
+  const instancesChanged = yield* advanceInstances(pass, job, strategy, instances);
   return (instancesChanged && advanceGroup(pass, job, strategy)) || instancesChanged || jobChanged;
 }
 
@@ -166,11 +163,7 @@ function advanceGroup(pass: Pass, job: JobPlan, strategy: StrategyPlan): boolean
   if (hasEnded(old.phase)) return false;
   const context = contextOf(pass, job);
   const seen = matrixSeen({ context, ending: cancelFacts(context, pass.ending), budget: pass.budget }, strategy);
-  const settled = settle({
-    machine: jobMatrixMachine,
-    snapshot: restoreJobMatrix(old),
-    observe: (snapshot) => nextEvent(jobMatrixMachine, snapshot, jobMatrixObservers, seen),
-  });
+  const settled = settleMatrix(seen);
   if (!settled.changed) return false;
   const next = jobMatrixStatus(settled.snapshot);
   pass.jobs[job.id] = next;
@@ -181,21 +174,23 @@ function advanceGroup(pass: Pass, job: JobPlan, strategy: StrategyPlan): boolean
   return true;
 }
 
-function* advanceInstances(pass: Pass, job: JobPlan, total: number): Work<boolean> {
+function* advanceInstances(pass: Pass, job: JobPlan, strategy: StrategyPlan, total: number): Work<boolean> {
   const context = contextOf(pass, job);
-  const { maxParallel = total, failFast } = limitsOf(job, context.values, headOf(context));
+  const { maxParallel = total } = limitsOf(job, context.values, headOf(context));
   let instancesChanged = false;
   const before = instancesIn(pass.jobs, job.id, total);
   // An instance that is waiting in its concurrency group counts. Otherwise instances would displace each other in the group.
   const counts = (id: string, status: JobStatus) => Number(occupiesSlot(status) || reservesSlot(pass, id, status));
   let running = before.filter((instance) => counts(...instance)).length;
-  const runAttempt = pass.seen.run.status?.attempt;
-  let failed = failFast ? before.find(([, status]) => triggersFailFast(status, runAttempt))?.[0] : undefined;
+  const matrix = matrixSeen({ context, ending: undefined, budget: pass.budget }, strategy);
+  let ending: Ending | undefined;
+  // The matrix job's statechart sees each failure before the next instance can start.
+  let isMatrixStale = true;
   for (let index = 0; index < total; index++) {
     const key = instanceKey(job.id, index);
     const old = memberOf(pass.jobs, key) ?? newJob();
     if (hasEnded(old.phase)) continue;
-    const ending = failed === undefined ? undefined : endedBy(failed);
+    if (isMatrixStale) ending ??= requestToInstances(matrix);
     const instance = { job: job.id, index, total, values: { ...(old.matrix as object | undefined) } };
     yield;
     running -= counts(key, old);
@@ -203,12 +198,7 @@ function* advanceInstances(pass: Pass, job: JobPlan, total: number): Work<boolea
       instancesChanged = true;
     const next = pass.jobs[key] ?? old;
     running += counts(key, next);
-    if (failFast && triggersFailFast(next, runAttempt)) failed ??= key;
+    isMatrixStale = next.phase === "Failed";
   }
   return instancesChanged;
 }
-
-const endedBy = (id: string): Ending => ({
-  reason: "InstanceFailed",
-  message: `job ${id} failed, so fail-fast cancelled the other instances`,
-});

@@ -1,12 +1,14 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { requestOnceReady } from "#machines/job/cancel.ts";
-import type { jobMatrixMachine } from "#machines/job-matrix/machine.ts";
+import { requestOnceReady, type StopRequest } from "#machines/job/cancel.ts";
+import { jobMatrixMachine, restoreJobMatrix } from "#machines/job-matrix/machine.ts";
 import type { Observers } from "#machines/lib/observe.ts";
+import { nextEvent } from "#machines/lib/observe.ts";
+import { settle } from "#machines/lib/settle.ts";
 import { sumOfJobs } from "#machines/work/derive.ts";
 import { instancesOf } from "#workflows/matrix.ts";
 import type { StrategyPlan } from "#workflows/plan.ts";
 import { stepCount, stepLimitError } from "#workflows/run-size.ts";
-import { memberOf } from "#workflows/values.ts";
+import { limitsOf, memberOf } from "#workflows/values.ts";
 import { bytesOf, jobBytes, stepBytes } from "../status/budget.ts";
 import { once } from "../step/scope.ts";
 import { headOf } from "./context.ts";
@@ -37,7 +39,8 @@ export const jobMatrixObservers: Observers<typeof jobMatrixMachine, MatrixSeen> 
     if (!known.ok) return undefined;
     return { instances: known.instances.length, ...(former && { former: stillFormer(former, known.instances) }), now };
   },
-  INSTANCES_SEEN({ context: { job, jobs, now }, ending, budget }, status) {
+  INSTANCES_SEEN({ context, ending, budget }, status) {
+    const { job, jobs, values, seen, now } = context;
     const instances = instancesIn(jobs, job.id, status.instances ?? 0);
     // The instances are listed only after the transition that determines their number.
     if (instances.length === 0) return undefined;
@@ -46,12 +49,25 @@ export const jobMatrixObservers: Observers<typeof jobMatrixMachine, MatrixSeen> 
     const request = requestOnceReady(ending);
     return {
       instances,
+      failFast: limitsOf(job, values, headOf(context)).failFast,
+      runAttempt: seen.run.status?.attempt,
       ...(outputs && budget.takeOutputs(outputs) && { outputs }),
       ...(request && { ending: { reason: request.reason, message: request.message } }),
       now,
     };
   },
 };
+
+/** Sends a matrix job's events to its statechart. */
+export const settleMatrix = (seen: MatrixSeen) =>
+  settle({
+    machine: jobMatrixMachine,
+    snapshot: restoreJobMatrix(memberOf(seen.context.jobs, seen.context.job.id)),
+    observe: (snapshot) => nextEvent(jobMatrixMachine, snapshot, jobMatrixObservers, seen),
+  });
+
+/** Returns the request that the statechart of a matrix job sends to its unfinished instances. */
+export const requestToInstances = (seen: MatrixSeen): StopRequest | undefined => settleMatrix(seen).effects[0]?.request;
 
 function whyAllLeftOut({ context, matrix }: MatrixSeen): string | undefined {
   const known = matrix();

@@ -6,13 +6,13 @@ import type { Slots } from "#machines/job/start.ts";
 import type { JobFields, RetryFacts } from "#machines/job/status.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { CannotStartReason } from "#machines/step/status.ts";
-import { cleanupMs } from "#machines/work/cleanup.ts";
 import { parseTime } from "#util/time.ts";
 import { chainOf } from "#workflows/plan.ts";
 import { memberOf, progressOfNeeds } from "#workflows/values.ts";
 import { hasTurn, whySuperseded } from "../concurrency/memberships.ts";
 import { asks, ifResult } from "../conditions.ts";
 import type { Budget } from "../status/budget.ts";
+import { cleanupTimeSince } from "../step/cleanup.ts";
 import type { Backlog } from "./backlog.ts";
 import { headOf, type JobContext } from "./context.ts";
 import { continuedMarker } from "./failure.ts";
@@ -55,7 +55,7 @@ export function cancelFacts(
 }
 
 function cleanupFacts(context: JobContext, { timedOutAt }: Ending): Partial<CancelFacts> {
-  const { job, jobs, hasPassed } = context;
+  const { job, jobs } = context;
   const evaluate = (isStopping: boolean) => {
     const result = asks(job.if, () => ({ ok: true, values: headOf(context) }), progressOfNeeds(job, jobs, isStopping));
     return result.ok ? result.holds : undefined;
@@ -68,7 +68,7 @@ function cleanupFacts(context: JobContext, { timedOutAt }: Ending): Partial<Canc
   return {
     ...(value !== undefined && { value }),
     ...(evaluate(false) && { trueWithoutStop: true }),
-    ...(timedOutAt !== undefined && hasPassed(Math.max(timedOutAt, ...ends) + cleanupMs) && { isOutOfTime: true }),
+    ...(timedOutAt !== undefined && { cleanupUsedMs: cleanupTimeSince(Math.max(timedOutAt, ...ends), context) }),
   };
 }
 

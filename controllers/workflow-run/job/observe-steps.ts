@@ -3,7 +3,7 @@ import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import type { jobMachine } from "#machines/job/machine.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import type { Observers } from "#machines/lib/observe.ts";
-import type { Course } from "#machines/step/start.ts";
+import type { StoppingParent } from "#machines/work/cleanup.ts";
 import { hasStepToStart, isActive, noStepEnded } from "#machines/work/derive.ts";
 import { formatDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
@@ -12,8 +12,8 @@ import { stepsOf } from "#workflows/plan.ts";
 import { stepCount } from "#workflows/run-size.ts";
 import { observeRefusal, observeTaken, type Requested } from "../children/observe.ts";
 import { type Budget, stepBytes } from "../status/budget.ts";
-import { courseOf } from "../step/cleanup.ts";
-import { type ChainEnd, hasStopped, leftBehind, observeFinished } from "../step/observe-end.ts";
+import { observeStopping } from "../step/cleanup.ts";
+import { type ChainEnd, leftBehind, observeEnded, observeFinished } from "../step/observe-end.ts";
 import { neverClaimed } from "../step/observe-script.ts";
 import { stepRunners } from "../step/runners.ts";
 import { jobStepList } from "../step/scope.ts";
@@ -42,12 +42,12 @@ import { podOf } from "./pod.ts";
 
 /** A job with steps, and what its steps may do and refer to. */
 export interface StepsSeen extends JobSeen {
-  readonly course: Course;
+  readonly stopping: readonly StoppingParent[];
   readonly end: () => ChainEnd;
 }
 
 export function stepsSeen(seen: JobSeen, job: JobStatus): StepsSeen {
-  return { ...seen, course: courseOf(seen.context, job), end: () => endOf(seen.context, job, seen.budget) };
+  return { ...seen, stopping: observeStopping(seen.context, job), end: () => endOf(seen.context, job, seen.budget) };
 }
 
 export const jobObservers: Observers<typeof jobMachine, StepsSeen> = {
@@ -66,8 +66,10 @@ export const jobObservers: Observers<typeof jobMachine, StepsSeen> = {
     const finished = observeFinished(steps, seen.end());
     return finished && { ...finished, ...retryFacts(seen) };
   },
-  STEPS_ENDED: (seen, { steps = [] }) =>
-    hasStopped(steps, seen.course) ? { ...leftBehind(seen.end()), ...retryFacts(seen) } : undefined,
+  STEPS_ENDED(seen, { steps = [] }) {
+    const ended = observeEnded(steps, seen.stopping, seen.end());
+    return ended && { ...ended, ...retryFacts(seen) };
+  },
   SUSPENSION_SEEN: ({ context: { isSuspended, now } }) => ({ isSuspended, now }),
   TIME_OUT({ context }, job) {
     const { now, hasPassed } = context;

@@ -2,7 +2,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
-import type { Course } from "#machines/step/start.ts";
+import { runsAsCleanup } from "#machines/step/cancel.ts";
 import {
   restoreStepAction,
   type StepActionEvent,
@@ -10,14 +10,14 @@ import {
   stepActionStatus,
 } from "#machines/step-action/machine.ts";
 import type { ActionWork, StepPlan } from "#workflows/plan.ts";
-import { courseOf } from "./cleanup.ts";
+import { observeStopping } from "./cleanup.ts";
 import {
   type AdvancedStep,
   type Chain,
   jobWith,
   type NestedStepEffect,
+  observeCancel,
   type StepReconciler,
-  stepCourse,
 } from "./context.ts";
 import { type ActionSeen, actionDeadline, stepActionObservers } from "./observe-action.ts";
 import type { StepSeen } from "./observe-start.ts";
@@ -28,7 +28,8 @@ export const actionReconciler: StepReconciler<ActionWork> = { advance: advanceAc
 
 /** Adds what the Action's steps may do and refer to. */
 export function actionSeen({ chain, stepList, plan }: StepSeen, work: ActionWork, step: StepStatus): ActionSeen {
-  const own = stepCourse(chain, stepList, plan);
+  const cancel = observeCancel(chain, stepList, plan);
+  const isEnding = cancel !== undefined && !runsAsCleanup(cancel);
   const inner = actionStepList(stepList, plan, work, step);
   const job = jobWith(chain, stepList, step);
   return {
@@ -38,8 +39,8 @@ export function actionSeen({ chain, stepList, plan }: StepSeen, work: ActionWork
     work,
     inner,
     job,
-    isEnding: own !== "continues",
-    course: innerCourse(chain, own, step),
+    isEnding,
+    stopping: stoppingAround(chain, step, isEnding),
   };
 }
 
@@ -65,7 +66,7 @@ function advanceAction(
           chain.isAboutToEnd || (step.phase === "Running" && chain.context.hasPassed(actionDeadline(plan, step)));
         const timeout = step.reason === "Timeout" && { timedOutAction: step };
         const next = chain.advance(
-          { ...chain, ...timeout, job: seen.job, stored, isAboutToEnd, course: seen.course },
+          { ...chain, ...timeout, job: seen.job, stored, isAboutToEnd, stopping: seen.stopping },
           seen.inner,
         );
         effects.push(...next.effects);
@@ -78,8 +79,8 @@ function advanceAction(
   return { status: settled.changed ? stepActionStatus(settled.snapshot) : old, effects, artifacts };
 }
 
-/** Determines which steps of an Action may run. An Action that exceeded its own timeout has its own time for cleanup. */
-function innerCourse({ context, job }: Chain, own: Course, step: StepStatus): Course {
-  if (step.phase !== "Stopping" || own === "ends") return own;
-  return own === "cleans up" && step.reason !== "Timeout" ? own : courseOf(context, job, step);
+/** Lists the stopping parents of an Action's steps. An Action that exceeded its own timeout has its own time for cleanup. */
+function stoppingAround({ context, job, stopping }: Chain, action: StepStatus, isEnding: boolean): Chain["stopping"] {
+  if (action.phase !== "Stopping") return [];
+  return isEnding && action.reason !== "Timeout" ? stopping : [...stopping, ...observeStopping(context, job, action)];
 }

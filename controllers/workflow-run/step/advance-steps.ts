@@ -5,7 +5,7 @@ import { requestOnceReady } from "#machines/job/cancel.ts";
 import type { JobContext } from "../job/context.ts";
 import type { JobPassContext } from "../job/observe-start.ts";
 import { jobDeadline } from "../job/observe-steps.ts";
-import { courseOf } from "./cleanup.ts";
+import { observeStopping } from "./cleanup.ts";
 import type { AdvancedSteps, Chain, NestedStepEffect } from "./context.ts";
 import { reconcilerOf } from "./kinds.ts";
 import { jobStepList, type StepListContext } from "./scope.ts";
@@ -24,7 +24,7 @@ export function advanceSteps(
     context,
     job,
     stored: stored?.steps,
-    course: courseOf(context, job),
+    stopping: observeStopping(context, job),
     isAboutToEnd: isAboutToEnd || (job.phase === "Running" && (requestOnceReady(ending) !== undefined || isLate)),
     budget,
     advance: advanceChain,

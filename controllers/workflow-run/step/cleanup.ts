@@ -1,18 +1,32 @@
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import { isCancelReason } from "#machines/job/status.ts";
-import type { Course } from "#machines/step/start.ts";
-import { decideCourse } from "#machines/work/cleanup.ts";
+import { cleanupMs, type StoppingParent } from "#machines/work/cleanup.ts";
+import { parseTime } from "#util/time.ts";
 import type { Progress } from "#workflows/expressions/functions.ts";
 import { type JobContext, whyUnavailable, workspaceOf } from "../job/context.ts";
 
-/** Determines which steps of a running job, or of an Action in that job, may run. */
-export function courseOf(context: JobContext, job: JobStatus, action?: StepStatus): Course {
-  const { isTerminating, hasPassed } = context;
-  return decideCourse(action ?? job, {
-    isTerminating,
-    hasFiles: () => job.reason !== "PodStartFailed" && whyUnavailable(workspaceOf(context, job)) === undefined,
-    hasPassed,
-  });
+/** Returns the time that cleanup has used, and sets a timer for its deadline. */
+export function cleanupTimeSince(start: number, { now, hasPassed }: PassTime): number {
+  hasPassed(start + cleanupMs);
+  return now - start;
+}
+
+/** Reports a job, or one of its steps that uses an Action, if it is stopping. */
+export function observeStopping(context: JobContext, job: JobStatus, action?: StepStatus): StoppingParent[] {
+  const { phase, stopTime, pauseTime, steps = [] } = action ?? job;
+  if (phase !== "Stopping") return [];
+  const [start, pause] = [parseTime(stopTime), parseTime(pauseTime)];
+  return [
+    {
+      ...(start !== undefined && {
+        cleanupUsedMs: pause === undefined ? cleanupTimeSince(start, context) : pause - start,
+      }),
+      steps: steps.map((step) => step.phase),
+      hasFiles: job.reason !== "PodStartFailed" && whyUnavailable(workspaceOf(context, job)) === undefined,
+      isTerminating: context.isTerminating,
+    },
+  ];
 }
 
 /**

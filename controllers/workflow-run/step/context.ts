@@ -1,7 +1,8 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
+import type { StepCancelFacts } from "#machines/step/cancel.ts";
 import type { StepEffect } from "#machines/step/machine.ts";
-import type { Course } from "#machines/step/start.ts";
+import type { StoppingParent } from "#machines/work/cleanup.ts";
 import type { StepPlan } from "#workflows/plan.ts";
 import { asks } from "../conditions.ts";
 import type { JobContext } from "../job/context.ts";
@@ -26,7 +27,8 @@ export interface Chain {
   readonly job: JobStatus;
   /** The steps as stored in the API server. */
   readonly stored: readonly StepStatus[] | undefined;
-  readonly course: Course;
+  /** The job and the Action around the steps, if they are stopping. */
+  readonly stopping: readonly StoppingParent[];
   /** Set if the steps belong to an Action that has exceeded its own timeout, which is then the reason for their cleanup. */
   readonly timedOutAction?: StepStatus;
   /** The chain has to end, and will be notified in this pass after its steps' results are known. */
@@ -60,9 +62,13 @@ export function jobWith({ job }: Chain, stepList: StepListContext, step?: StepSt
   return { ...job, steps };
 }
 
-/** Determines whether one step of a chain may run. If the job must end, only cleanup steps continue. */
-export function stepCourse({ job, course, timedOutAction }: Chain, stepList: StepListContext, plan: StepPlan): Course {
-  if (course !== "cleans up" || plan.if?.asksStatus !== true) return course;
-  const asked = asks(plan.if, () => outerValues(stepList), progressOfEnding(timedOutAction ?? job));
-  return asked.ok && asked.holds ? "continues" : course;
+/** Reports to a running step that its job or Action is stopping, with the value that the step's `if` has now. */
+export function observeCancel(
+  { job, stopping, timedOutAction }: Chain,
+  stepList: StepListContext,
+  plan: StepPlan,
+): StepCancelFacts | undefined {
+  if (stopping.length === 0) return undefined;
+  const result = asks(plan.if, () => outerValues(stepList), progressOfEnding(timedOutAction ?? job));
+  return { stopping, checksStatus: plan.if?.asksStatus === true, ...(result.ok && { value: result.holds }) };
 }

@@ -1,15 +1,16 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { Observers } from "#machines/lib/observe.ts";
-import type { Course } from "#machines/step/start.ts";
 import type { StepFields } from "#machines/step/status.ts";
 import type { stepActionMachine } from "#machines/step-action/machine.ts";
+import type { StoppingParent } from "#machines/work/cleanup.ts";
 import { hasStepToStart, noStepEnded } from "#machines/work/derive.ts";
 import { formatDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
 import type { ActionWork, StepPlan } from "#workflows/plan.ts";
 import { holds } from "../conditions.ts";
 import { whyUnavailable, workspaceOf } from "../job/context.ts";
-import { type ChainEnd, hasStopped, leftBehind, observeFinished } from "./observe-end.ts";
+import { observeCancel } from "./context.ts";
+import { type ChainEnd, leftBehind, observeEnded, observeFinished } from "./observe-end.ts";
 import { observeTurn, type StepSeen } from "./observe-start.ts";
 import { ownValues, type StepListContext } from "./scope.ts";
 
@@ -21,16 +22,16 @@ export interface ActionSeen extends StepSeen {
   readonly work: ActionWork;
   /** Whether the step must end. */
   readonly isEnding: boolean;
-  /** Which of the Action's steps may run. */
-  readonly course: Course;
+  /** The stopping parents of the Action's steps. */
+  readonly stopping: readonly StoppingParent[];
 }
 
 export const stepActionObservers: Observers<typeof stepActionMachine, ActionSeen> = {
   TURN_SEEN: observeTurn,
   DUE: ({ work, chain }) => ({ steps: work.plan.steps.map(({ name }) => name), now: chain.context.now }),
   STEPS_FINISHED: (seen, { steps = [] }) => observeFinished(steps, endOf(seen)),
-  STEPS_ENDED: (seen, { steps = [] }) => (hasStopped(steps, seen.course) ? leftBehind(endOf(seen)) : undefined),
-  CANCEL: ({ isEnding }) => (isEnding ? {} : undefined),
+  STEPS_ENDED: (seen, { steps = [] }) => observeEnded(steps, seen.stopping, endOf(seen)),
+  CANCEL: ({ chain, stepList, plan }) => observeCancel(chain, stepList, plan),
   SUSPENSION_SEEN: ({ chain: { context } }) => ({ isSuspended: context.isSuspended, now: context.now }),
   TIME_OUT(seen, step) {
     const { now, hasPassed } = seen.chain.context;

@@ -1,7 +1,8 @@
 /** Determines the combined result of a chain of steps, in a job or an Action (machines/work/chain.ts). */
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import type { Course } from "#machines/step/start.ts";
 import type { StepsFinished } from "#machines/work/chain.ts";
+import { hasStopped } from "#machines/work/chain.ts";
+import type { StoppingParent } from "#machines/work/cleanup.ts";
 import { isActive, sumOfSteps } from "#machines/work/derive.ts";
 import type { Template } from "#workflows/expressions/compile.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
@@ -42,8 +43,8 @@ export function observeFinished(steps: readonly StepStatus[], end: ChainEnd): St
   return { reason, message, ...leftBehind(end) };
 }
 
-/**
- * Whether a chain that has to end has finished. A cleanup step may still be waiting for a Runtime, or for the run to be resumed.
- */
-export const hasStopped = (steps: readonly StepStatus[], course: Course): boolean =>
-  !steps.some((step) => isActive(step) || (course === "cleans up" && step.phase === "Waiting"));
+/** Reports that no step of a stopping chain is active. Outputs reserve space in the status, so they are collected only once. */
+export function observeEnded(steps: StepStatus[], stopping: readonly StoppingParent[], end: ChainEnd) {
+  if (steps.some(isActive)) return undefined;
+  return { stopping, ...(hasStopped({ steps }, { stopping }) && leftBehind(end)), now: end.now };
+}

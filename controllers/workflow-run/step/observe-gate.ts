@@ -35,7 +35,7 @@ export const stepGateObservers: Observers<typeof stepGateMachine, GateSeen> = {
       now,
     };
   },
-  CANCEL: ({ chain: { course, context } }) => (course === "continues" ? undefined : { now: context.now }),
+  CANCEL: ({ chain: { stopping, context } }) => (stopping.length === 0 ? undefined : { now: context.now }),
   DEADLINE_PASSED({ chain, plan, work }, { gate }) {
     const { job, now, hasPassed } = chain.context;
     if (!hasPassed(parseTime(gate?.deadline))) return undefined;

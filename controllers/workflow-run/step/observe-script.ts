@@ -20,7 +20,7 @@ import { holds, notMet } from "../conditions.ts";
 import { type JobContext, whyReplaced, whyUnavailable, workspaceOf } from "../job/context.ts";
 import { type Budget, bytesOf } from "../status/budget.ts";
 import { buildRun, runNameOf } from "./build-run.ts";
-import { jobWith, stepCourse } from "./context.ts";
+import { jobWith, observeCancel } from "./context.ts";
 import { continuedAtStart, observeTurn, type StepSeen } from "./observe-start.ts";
 import type { StepReport } from "./runner.ts";
 import { stepRunners } from "./runners.ts";
@@ -86,8 +86,7 @@ export const stepObservers: Observers<typeof stepMachine, StepContext> = {
     const taken = observeTaken(seen.context, "Run", requested(seen, step));
     return taken && { ...taken, runName: nextName(seen, step) };
   },
-  CANCEL: (seen, step) =>
-    requested(seen, step) && stepCourse(seen.chain, seen.stepList, seen.plan) !== "continues" ? {} : undefined,
+  CANCEL: (seen, step) => requested(seen, step) && observeCancel(seen.chain, seen.stepList, seen.plan),
   TERMINATION_MISSING(seen, step) {
     const run = ownedObject(requested(seen, step));
     return run && run.spec.termination === undefined ? {} : undefined;

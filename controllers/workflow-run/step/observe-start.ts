@@ -19,10 +19,10 @@ export interface StepSeen {
 /** Reports the state of the job and the value of `if` to a step whose predecessors have finished. */
 export function observeTurn(seen: StepSeen): Turn {
   const { stepList, plan } = seen;
-  const { context, job, course, isAboutToEnd, timedOutAction } = seen.chain;
+  const { context, job, stopping, isAboutToEnd, timedOutAction } = seen.chain;
   const parent = timedOutAction ?? job;
   const { phase, reason, message = "" } = parent;
-  const progress = course === "cleans up" ? progressOfEnding(parent) : progressOfSteps(stepList.steps);
+  const progress = stopping.length > 0 ? progressOfEnding(parent) : progressOfSteps(stepList.steps);
   const asked = asks(plan.if, () => outerValues(stepList), progress);
   const failed = stepList.steps.find(isBad);
   return {
@@ -30,7 +30,7 @@ export function observeTurn(seen: StepSeen): Turn {
     ...(!asked.ok && continuedAtStart(seen)),
     ...(failed && { failedStep: failed.name }),
     job: { phase, ...(reason !== undefined && { reason }), message: clip(message, shortMessage) },
-    course,
+    stopping,
     isAboutToEnd,
     isSuspended: context.isSuspended,
     isGate: stepKind(plan.work).node === "Gate",

@@ -1,6 +1,6 @@
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { type JobMatrixEvent, restoreJobMatrix } from "#machines/job-matrix/machine.ts";
-import { instancesSeen } from "../samples/job-matrix.ts";
+import { instancesSeen, withFailFast } from "../samples/job-matrix.ts";
 import { arranged, type Scene } from "./arranged.ts";
 import { arrangeNeeds, jobScenes } from "./turns.ts";
 import { job, step, WorkflowStage } from "./workflow-stage.ts";
@@ -15,6 +15,7 @@ const expand: JobMatrixEvent = { type: "MATRIX_RESOLVED", instances: 2, now };
 const running = instancesSeen({ phase: "Running" });
 const succeeded = { ...instancesSeen({ phase: "Succeeded" }), outputs: {} };
 const failed = instancesSeen({ phase: "Failed" });
+const failedFast = withFailFast({ phase: "Failed" });
 const cancelled: JobMatrixEvent = { ...instancesSeen({ phase: "Cancelled" }), ending: { reason: "TimedOut", message } };
 const cannotStart: JobMatrixEvent = { type: "CANNOT_START", reason: "ExpressionFailed", message, now };
 
@@ -22,12 +23,12 @@ function scene(
   name: string,
   spec: WorkflowRunSpec,
   waiting: readonly JobMatrixEvent[],
+  started: readonly JobMatrixEvent[] = [running, succeeded, failed, cancelled],
 ): Scene<WorkflowStage, JobMatrixEvent> {
   return {
     name,
     start: restoreJobMatrix(undefined),
-    events: ({ value }) =>
-      value === "Waiting" ? waiting : value === "Running" ? [running, succeeded, failed, cancelled] : [],
+    events: ({ value }) => (value === "Waiting" ? waiting : value === "Running" ? started : []),
     async build() {
       const stage = new WorkflowStage({ spec }, ({ status }) => status?.jobs?.[subject]?.phase ?? "Waiting");
       await stage.start();
@@ -46,6 +47,12 @@ export const jobMatrixArrangements = arranged<WorkflowStage, JobMatrixEvent>({
       "a job with a matrix by itself",
       { jobs: { build: job([step("test")], { strategy: matrix([1, 2]) }) }, timeout },
       [expand],
+    ),
+    scene(
+      "a matrix with fail-fast",
+      { jobs: { build: job([step("test")], { strategy: { matrix: { n: [1, 2] } } }) } },
+      [expand],
+      [failedFast],
     ),
     scene(
       "a job whose matrix comes from another one, and is empty",
@@ -70,6 +77,11 @@ export const jobMatrixArrangements = arranged<WorkflowStage, JobMatrixEvent>({
     },
     async INSTANCES_SEEN(stage, event) {
       if (event === running) return;
+      if (event === failedFast) {
+        await stage.hasChild("build.1", "test");
+        await stage.fail("build.0", "test");
+        return stage.until(async () => (await stage.job("build.1")).reason === "InstanceFailed");
+      }
       if (event !== cancelled) {
         await (event === failed ? stage.fail("build.0", "test") : stage.succeed("build.0", "test"));
         return stage.succeed("build.1", "test");

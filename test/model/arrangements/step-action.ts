@@ -5,7 +5,7 @@ import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { newStep } from "#machines/step/machine.ts";
 import { restoreStepAction, type StepActionEvent, type StepActionSnapshot } from "#machines/step-action/machine.ts";
 import { arranged, noAction, type Scene } from "./arranged.ts";
-import { arrangeSuspension, arrangeTurn, stepScenes, suspensionEvents } from "./turns.ts";
+import { arrangeSuspension, arrangeTurn, lateCleanupScene, stepScenes, suspensionEvents } from "./turns.ts";
 import { step, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
@@ -98,6 +98,7 @@ function scene(setting: Setting): Scene<WorkflowStage, StepActionEvent> {
 export const stepActionArrangements = arranged<WorkflowStage, StepActionEvent>({
   scenes: [
     ...stepScenes(WorkflowStage, restoreStepAction, { uses: "build" }),
+    lateCleanupScene(WorkflowStage, restoreStepAction, { uses: "build" }),
     scene({ name: "a step that uses an Action" }),
     scene({
       name: "a step with an output that has no value",
@@ -170,6 +171,6 @@ export const stepActionArrangements = arranged<WorkflowStage, StepActionEvent>({
     TIME_OUT: noAction,
     SUSPENSION_SEEN: arrangeSuspension,
     STEPS_ENDED: noAction,
-    CANCEL: noAction,
+    CANCEL: (stage) => stage.exists(),
   },
 });

@@ -5,7 +5,7 @@ import { newStep, restoreStep, type StepEvent } from "#machines/step/machine.ts"
 import { resultOutput } from "#workflows/runner-protocol.ts";
 import { arranged, noAction, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { arrangeTurn, stepScenes } from "./turns.ts";
+import { arrangeTurn, lateCleanupScene, stepScenes } from "./turns.ts";
 import { job, step, type WorkflowFixture, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
@@ -103,6 +103,7 @@ const two: WorkflowRunSpec = {
 export const stepArrangements = arranged<StepStage, StepEvent>({
   scenes: [
     ...stepScenes(StepStage, restoreStep, step("test")),
+    lateCleanupScene(StepStage, restoreStep, step("test")),
     scene({
       name: "a step without a Runtime",
       step: "test",
@@ -196,7 +197,7 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
       await stage.deleteChild(runs, name);
     },
     EMPTY_WORKSPACE_LOST: (stage) => stage.loseWorkspace("build"),
-    CANCEL: noAction, // triggered by its time limit
+    CANCEL: (stage) => stage.exists(), // triggered by its time limit
   },
 });
 

@@ -13,6 +13,7 @@ import {
   failedNeed,
   invalidIf,
   invalidTurn,
+  lateCleanupStep,
   needsSeen,
   noSlot,
   resumedRun,
@@ -205,7 +206,27 @@ export function stepScenes<S extends WorkflowStage>(
   ];
 }
 
-export async function arrangeTurn(stage: WorkflowStage, { isSuspended, course, failedStep }: TurnEvent): Promise<void> {
+/** A cleanup step that keeps running after its job has timed out. */
+export function lateCleanupScene<S extends WorkflowStage>(
+  Stage: StageClass<S>,
+  restore: (status: StepStatus) => AnyMachineSnapshot,
+  subject: StepSpec,
+): Scene<S, typeof lateCleanupStep> {
+  const build = job([{ ...subject, name: "subject", if: "always()" }], { timeout: "10s" });
+  const fixture = { spec: { jobs: { build } }, actions: { build: { steps: [step("test")] } } };
+  const create = () => new Stage(fixture, ({ status }) => status?.jobs?.build?.steps?.[0]?.phase);
+  return oneEvent(
+    "a cleanup step that runs out of time",
+    restore({ name: "subject", phase: "Running" }),
+    lateCleanupStep,
+    create,
+  );
+}
+
+export async function arrangeTurn(
+  stage: WorkflowStage,
+  { isSuspended, stopping, failedStep }: TurnEvent,
+): Promise<void> {
   const reaches = (phase: string) => stage.until(async () => (await stage.subject()).status?.phase === phase);
   await stage.exists();
   await stage.hasChild("build", "first");
@@ -213,6 +234,6 @@ export async function arrangeTurn(stage: WorkflowStage, { isSuspended, course, f
     await stage.ask("Suspend");
     await reaches("Suspended");
   }
-  if (course === "cleans up") await reaches("Stopping");
+  if (stopping.length > 0) await reaches("Stopping");
   await (failedStep === undefined ? stage.succeed("build", "first") : stage.fail("build", "first"));
 }

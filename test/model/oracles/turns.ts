@@ -5,10 +5,12 @@ import { maxJobAttempts } from "#api/kinds/workflow-run.ts";
 import type { JobTurnEvent, QueueEvent } from "#machines/job/start.ts";
 import type { RetryFacts } from "#machines/job/status.ts";
 import type { TurnEvent } from "#machines/step/start.ts";
+import type { CleanupFacts } from "#machines/work/cleanup.ts";
 import { parseTime } from "#util/time.ts";
 import { always, claims, field, has, isSameMessage, type Move, number, type Oracle, type Status } from "./oracle.ts";
 
 const ends = ["Succeeded", "Failed", "Cancelled", "Skipped"];
+const fiveMinutes = 300_000;
 
 /** The exact result of an event, or undefined if the event must be ignored. */
 export type Outcome = readonly [phase: string, reason?: string | undefined, message?: string] | undefined;
@@ -73,7 +75,11 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
     const { phase } = before;
     const seen = event as EventOf<"CANCEL">;
     const isUndecided = phase === "Waiting" && !(seen.trueWithoutStop && seen.value === false);
-    const survives = seen.allowsCleanup && seen.checksStatus && !seen.isOutOfTime && (seen.value || isUndecided);
+    const survives =
+      seen.allowsCleanup &&
+      seen.checksStatus &&
+      number(seen.cleanupUsedMs) < fiveMinutes &&
+      (seen.value || isUndecided);
     const request = survives ? seen.otherRequest : seen;
     const hadItsTurn = number(before.attempt) > firstAttempt(before) || request?.reason === "Superseded";
     const target = { Waiting: "Skipped", Queued: hadItsTurn ? "Cancelled" : "Skipped" }[phase] ?? "Stopping";
@@ -144,10 +150,27 @@ function checkSuspension({ before, event, after }: Move): string[] {
   });
 }
 
+/** Cleanup needs a started step, the files and time, in both the job and the Action. Terminate allows no cleanup. */
+function cleansUp(event: object): boolean {
+  const { stopping = [] } = event as CleanupFacts;
+  for (const { cleanupUsedMs = fiveMinutes, steps, hasFiles, isTerminating } of stopping) {
+    if (cleanupUsedMs >= fiveMinutes || isTerminating || !hasFiles) return false;
+    if (steps.every((phase) => ["Waiting", "Skipped"].includes(phase))) return false;
+  }
+  return stopping.length > 0;
+}
+
+export const awaitsCleanup = (before: Status, event: object): boolean =>
+  cleansUp(event) && ((before.steps ?? []) as readonly Status[]).some(({ phase }) => phase === "Waiting");
+
+export const stepCancelled: Decide = (_, event) =>
+  cleansUp(event) && field(event, "checksStatus") && field(event, "value") ? undefined : ["Stopping"];
+
 const turnSeen: Decide = (_, event) => {
-  const { job, course, checksStatus, failedStep, value, message, ...turn } = event as TurnEvent;
-  if (!["Running", "Stopping"].includes(job.phase) || course === "ends" || turn.isSuspended) return ["stays"];
-  if (course === "cleans up" && (turn.isGate || !checksStatus)) return ["Skipped", job.reason, job.message];
+  const { job, stopping, checksStatus, failedStep, value, message, ...turn } = event as TurnEvent;
+  const isOver = stopping.length > 0 && !cleansUp(event);
+  if (!["Running", "Stopping"].includes(job.phase) || isOver || turn.isSuspended) return ["stays"];
+  if (cleansUp(event) && (turn.isGate || !checksStatus)) return ["Skipped", job.reason, job.message];
   if (failedStep && !checksStatus) return ["Skipped", "StepFailed", `the earlier step ${failedStep} did not succeed`];
   if (value === undefined) return ["Failed", "ExpressionFailed", message];
   if (!value) return ["Skipped", "ConditionNotMet", message];

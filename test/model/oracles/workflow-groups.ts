@@ -12,12 +12,14 @@ import {
   type Status,
 } from "./oracle.ts";
 import {
+  awaitsCleanup,
   deciding,
   jobDecisions,
   type Outcome,
   reopenable,
   resettable,
   retriedOrFailed,
+  stepCancelled,
   stepDecisions,
   stepsFinished,
   suspensionSeen,
@@ -56,6 +58,13 @@ function instancesSeen(_: Status, event: Move["event"]): Outcome {
   return field(event, "outputs") ? ["Succeeded"] : ["Failed", "StatusTooLarge"];
 }
 
+function mustFailFast({ event, after }: Move): boolean {
+  if (!field(event, "failFast") || hasEnded(after)) return false;
+  return (field(event, "instances") as [string, Status][])
+    .filter(([, { opened }]) => (Object(opened).runAttempt ?? 1) === (field(event, "runAttempt") ?? 1))
+    .some(([, { phase, continued, reason }]) => phase === "Failed" && !continued && reason !== "Superseded");
+}
+
 const jobMatrixRules: Oracle = {
   terminal: ends,
   handles: {
@@ -71,6 +80,8 @@ const jobMatrixRules: Oracle = {
   check: (move) =>
     claims({
       ...group(move),
+      "fail-fast cancels the other instances exactly when an instance fails in this attempt":
+        move.effects.includes("cancelInstances") === mustFailFast(move),
       "a job with a matrix runs as soon as its instances are known":
         move.after.phase !== "Running" || number(move.after.instances) > 0,
     }),
@@ -149,7 +160,7 @@ const stepActionRules: Oracle = {
     },
     Stopping: {
       STEPS: (before, event) => stableJson(stepsOf(before)) !== stableJson(field(event, "steps")),
-      STEPS_ENDED: (before) => !stepsOf(before).some(isActive),
+      STEPS_ENDED: (before, event) => !stepsOf(before).some(isActive) && !awaitsCleanup(before, event),
       SUSPENSION_SEEN: true,
     },
   },
@@ -159,7 +170,6 @@ const stepActionRules: Oracle = {
     WORKSPACE_LOST: ["Failed"],
     TIME_OUT: ["Stopping"],
     STEPS_ENDED: ({ before }) => [before.reason === "Timeout" ? "Failed" : "Cancelled"],
-    CANCEL: ["Stopping"],
   },
   writersOf: () => ["controller"],
   check: (move) => {
@@ -177,6 +187,6 @@ const stepActionRules: Oracle = {
 };
 
 export const stepActionOracle = deciding(
-  { ...stepDecisions, STEPS_FINISHED: stepsFinished, SUSPENSION_SEEN: suspensionSeen },
+  { ...stepDecisions, CANCEL: stepCancelled, STEPS_FINISHED: stepsFinished, SUSPENSION_SEEN: suspensionSeen },
   stepActionRules,
 );

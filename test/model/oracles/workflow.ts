@@ -13,11 +13,13 @@ import {
   type Status,
 } from "./oracle.ts";
 import {
+  awaitsCleanup,
   deciding,
   jobDecisions,
   reopenable,
   resettable,
   retriedOrFailed,
+  stepCancelled,
   stepDecisions,
   stepsFinished,
   suspensionSeen,
@@ -75,7 +77,6 @@ const stepRules: Oracle = {
     NAME_TAKEN: ({ before }) => (!has(before, "startTime") && hasNames(before) ? ["stays"] : ["Failed"]),
     CHILD_REFUSED: ["Failed"],
     EMPTY_WORKSPACE_LOST: ({ before }) => (hasNames(before) ? ["stays"] : ["Failed"]),
-    CANCEL: ["Stopping"],
   },
   writersOf: () => ["controller"],
   check: (move) => {
@@ -102,7 +103,10 @@ const stepRules: Oracle = {
   },
 };
 
-export const stepOracle = deciding({ ...stepDecisions, WORKSPACE_LOST: () => ["Failed", "WorkspaceLost"] }, stepRules);
+export const stepOracle = deciding(
+  { ...stepDecisions, CANCEL: stepCancelled, WORKSPACE_LOST: () => ["Failed", "WorkspaceLost"] },
+  stepRules,
+);
 
 /** Reports whether the event's steps or artifacts differ from those in the status. */
 function stepsDiffer(before: Status, event: { readonly type: string }): boolean {
@@ -223,7 +227,7 @@ export const jobOracle = deciding(
     STEPS_FINISHED: stepsFinished,
     SUSPENSION_SEEN: suspensionSeen,
     STEPS_ENDED(before, event) {
-      if (stepsOf(before).some(isActive)) return undefined;
+      if (stepsOf(before).some(isActive) || awaitsCleanup(before, event)) return undefined;
       return isAsked(before) ? ["Cancelled"] : retriedOrFailed(before, event, before.reason);
     },
     WORKSPACE_LOST(before, event) {

@@ -21,10 +21,18 @@ export const instancesSeen = (...all: JobStatus[]) => ({
   now: at(9),
 });
 
+export const withFailFast = (first: JobStatus) => ({ ...instancesSeen(first, { phase: "Running" }), failFast: true });
+
 const samples: Samples<JobMatrixEvent> = {
   ...jobTurnSamples,
   INSTANCES_SEEN: [
     instancesSeen({ phase: "Failed" }, { phase: "Running" }),
+    withFailFast({ phase: "Failed" }),
+    withFailFast({ phase: "Cancelled" }),
+    withFailFast({ phase: "Failed", continued: true }),
+    withFailFast({ phase: "Failed", reason: "Superseded" }),
+    { ...withFailFast({ phase: "Failed" }), runAttempt: 2 },
+    { ...withFailFast({ phase: "Failed", opened: { runAttempt: 2, attempt: 2 } }), runAttempt: 2 },
     instancesSeen({ phase: "Succeeded" }),
     {
       ...instancesSeen({ phase: "Skipped", reason: "LeftOut" }, { phase: "Failed", continued: true }),
@@ -36,7 +44,7 @@ const samples: Samples<JobMatrixEvent> = {
     { ...instancesSeen({ phase: "Skipped", reason: "TimedOut" }), ending },
     { ...instancesSeen({ phase: "Succeeded" }, { phase: "Skipped", reason: "InstanceFailed" }), outputs },
     { ...instancesSeen({ phase: "Cancelled", reason: "Superseded" }), outputs, ending },
-    { ...instancesSeen(failedAt(2, "WorkspaceLost"), failedAt(1, "StepFailed")), outputs },
+    { ...instancesSeen(failedAt(2, "WorkspaceLost"), failedAt(1, "StepFailed")), outputs, failFast: true },
   ],
   MATRIX_RESOLVED: [
     { type: "MATRIX_RESOLVED", instances: 2, now: at(1) },

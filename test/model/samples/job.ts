@@ -3,7 +3,7 @@ import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { type JobEvent, type JobSnapshot, restoreJob } from "#machines/job/machine.ts";
 import { maxCollisions } from "#machines/step/status.ts";
 import { artifact, at, bucket, type Samples, type Walk } from "./samples.ts";
-import { jobTurnSamples, queueSamples, resumedRun, suspendedRun } from "./turns.ts";
+import { cleaningUp, jobTurnSamples, outOfTime, queueSamples, resumedRun, suspendedRun } from "./turns.ts";
 
 const message = "text for people";
 const retry = { attempts: 100, backoffMs: 0 };
@@ -64,7 +64,8 @@ export const jobSamples: Samples<JobEvent> = {
   ],
   STEPS_ENDED: [
     { type: "STEPS_ENDED", outputs: { tests: "failed" }, now: at(30) },
-    { type: "STEPS_ENDED", retry, now: at(30) },
+    { type: "STEPS_ENDED", retry, stopping: [outOfTime], now: at(30) },
+    { type: "STEPS_ENDED", retry, stopping: [cleaningUp], now: at(30) },
   ],
   WORKSPACE_LOST: [
     { type: "WORKSPACE_LOST", outputs: { tests: "failed" }, message, now: at(15) },

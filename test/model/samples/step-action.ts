@@ -1,7 +1,7 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { ActionStepStatus, StepActionEvent, StepActionSnapshot } from "#machines/step-action/machine.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
-import { resumedRun, suspendedRun, turnSamples } from "./turns.ts";
+import { cleaningUp, resumedRun, stepCancelSamples, suspendedRun, turnSamples } from "./turns.ts";
 
 const message = "text for people";
 const completionTime = "2025-07-06T12:00:08.000000Z";
@@ -37,13 +37,16 @@ const samples: Samples<StepActionEvent> = {
   WORKSPACE_LOST: [{ type: "WORKSPACE_LOST", outputs: { tests: "failed" }, message, now: at(7) }],
   SUSPENSION_SEEN: [suspendedRun, resumedRun],
   TIME_OUT: [{ type: "TIME_OUT", message, now: at(7) }],
-  STEPS_ENDED: [{ type: "STEPS_ENDED", outputs: { tests: "failed" }, now: at(12) }],
-  CANCEL: [{ type: "CANCEL" }],
+  STEPS_ENDED: [
+    { type: "STEPS_ENDED", outputs: { tests: "failed" }, now: at(12) },
+    { type: "STEPS_ENDED", stopping: [cleaningUp], now: at(12) },
+  ],
+  CANCEL: stepCancelSamples,
 };
 
 export const stepActionWalk: Walk = {
   samples,
-  minimumPaths: 21,
+  minimumPaths: 24,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as StepActionSnapshot;
     const { steps, continued, reason, pauseTime } = context.status;

@@ -2,7 +2,7 @@ import type { AnyMachineSnapshot } from "xstate";
 import { restoreStep, type StepEvent, type StepSnapshot } from "#machines/step/machine.ts";
 import { maxCollisions } from "#machines/step/status.ts";
 import { at, bucket, type Samples, type Walk } from "./samples.ts";
-import { turnSamples } from "./turns.ts";
+import { stepCancelSamples, turnSamples } from "./turns.ts";
 
 const message = "text for people";
 const startTime = "2025-07-06T12:00:03.000000Z";
@@ -44,7 +44,7 @@ export const stepSamples: Samples<StepEvent> = {
   NAME_TAKEN: [{ type: "NAME_TAKEN", runName: "ci-build-test-5e6f7a8b", message, now: at(2) }],
   CHILD_REFUSED: [{ type: "CHILD_REFUSED", message, now: at(2) }],
   EMPTY_WORKSPACE_LOST: [{ type: "EMPTY_WORKSPACE_LOST", runName: "ci-build-test-9c0d1e2f", message, now: at(4) }],
-  CANCEL: [{ type: "CANCEL" }],
+  CANCEL: stepCancelSamples,
 };
 
 export const stepWalk: Walk = {
@@ -52,7 +52,7 @@ export const stepWalk: Walk = {
   starts: [
     restoreStep({ name: "step", phase: "Running", attempt: 1, runName: "ci-build-test-0", collision: maxCollisions }),
   ],
-  minimumPaths: 240,
+  minimumPaths: 321,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as StepSnapshot;
     const { startTime, reason, collision, runName, continued, attempt } = context.status;

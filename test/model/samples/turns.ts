@@ -33,7 +33,8 @@ export const jobTurnSamples: Samples<JobTurnEvent> = {
     { ...cleanupJob, checksStatus: false },
     { ...cleanupJob, value: false },
     { ...cleanupJob, value: false, trueWithoutStop: true },
-    { ...cleanupJob, isOutOfTime: true },
+    { ...cleanupJob, cleanupUsedMs: 299_999 },
+    { ...cleanupJob, cleanupUsedMs: 300_000 },
     { ...cleanupJob, reason: "Stopped", otherRequest: { reason: "TimedOut", message } },
   ],
   NEEDS_SEEN: [
@@ -74,10 +75,28 @@ export const queueSamples: Samples<QueueEvent> = {
   ],
 };
 
+const withoutCleanup = { steps: ["Cancelled", "Waiting"], hasFiles: true, isTerminating: false } as const;
+export const cleaningUp = { ...withoutCleanup, cleanupUsedMs: 299_999 };
+export const outOfTime = { ...withoutCleanup, cleanupUsedMs: 300_000 };
+
+const cleanupStep = { type: "CANCEL", stopping: [cleaningUp], checksStatus: true, value: true } as const;
+export const lateCleanupStep = { ...cleanupStep, stopping: [cleaningUp, outOfTime] };
+export const stepCancelSamples = [
+  { type: "CANCEL" },
+  cleanupStep,
+  lateCleanupStep,
+  { ...cleanupStep, checksStatus: false },
+  { ...cleanupStep, value: false },
+  { ...cleanupStep, stopping: [cleaningUp, withoutCleanup] },
+  { ...cleanupStep, stopping: [{ ...cleaningUp, hasFiles: false }] },
+  { ...cleanupStep, stopping: [{ ...cleaningUp, isTerminating: true }] },
+  { ...cleanupStep, stopping: [{ ...cleaningUp, steps: ["Skipped", "Waiting"] }] },
+] as const;
+
 export const invalidTurn: TurnEvent = {
   type: "TURN_SEEN",
   job: { phase: "Running", message: "" },
-  course: "continues",
+  stopping: [],
   checksStatus: false,
   isSuspended: false,
   isAboutToEnd: false,
@@ -89,7 +108,7 @@ export const turn: TurnEvent = { ...invalidTurn, value: true };
 export const cleanupTurn: TurnEvent = {
   ...turn,
   job: { phase: "Stopping", reason: "TimedOut", message: "too late" },
-  course: "cleans up",
+  stopping: [cleaningUp],
 };
 
 export const turnSamples: readonly TurnEvent[] = [
@@ -97,7 +116,7 @@ export const turnSamples: readonly TurnEvent[] = [
   invalidTurn,
   cleanupTurn,
   { ...turn, job: { phase: "Suspended", message } },
-  { ...turn, course: "ends" },
+  { ...turn, stopping: [outOfTime] },
   { ...turn, isSuspended: true },
   { ...turn, isAboutToEnd: true },
   { ...turn, isAboutToEnd: true, value: false },

@@ -93,6 +93,28 @@ export function waitingCases<Event extends { readonly type: string }>(
   };
 }
 
+/** The job is the second instance of a matrix whose first instance has failed. */
+export function instanceCases<Event>(
+  build: JobSpec,
+  resolved: Event,
+): Record<string, Case<Objects, Event | JobTurnEvent>> {
+  const instance = (failFast: boolean): Objects => ({
+    plan: planWith({ ...build, strategy: { matrix: { n: [1, 2] }, "fail-fast": failFast } }),
+    id: "build.1",
+    jobs: { build: { phase: "Running", instances: 2 }, "build.0": { phase: "Failed" } },
+  });
+  const message = "job build.0 failed, so fail-fast cancelled the other instances";
+  return {
+    "another instance failed with fail-fast": [
+      instance(true),
+      { ...cancel, reason: "InstanceFailed", message },
+      ...satisfied,
+      resolved,
+    ],
+    "another instance failed without fail-fast": [instance(false), ...satisfied, resolved],
+  };
+}
+
 export function groupCases<Event>(
   build: JobSpec,
   resolved: Event,

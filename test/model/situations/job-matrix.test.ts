@@ -30,9 +30,19 @@ function second(
   };
   return [
     { plan, jobs, ...objects },
-    { type: "INSTANCES_SEEN", instances: Object.entries(jobs), ...facts, now },
+    { type: "INSTANCES_SEEN", instances: Object.entries(jobs), failFast: true, ...facts, now },
   ];
 }
+
+function firstFailed(failFast: boolean, runAttempt: number): Case<Objects, JobMatrixEvent> {
+  const jobs = { "build.0": { phase: "Failed" }, "build.1": { phase: "Running" } } as const;
+  const strategy = { matrix: { n: [1, 2] }, "fail-fast": failFast };
+  return [
+    { plan: planWith({ ...build, strategy }), jobs, run: { attempt: runAttempt } },
+    { type: "INSTANCES_SEEN", instances: Object.entries(jobs), failFast, runAttempt, now },
+  ];
+}
+
 const outputs = { a: "2", b: "1", c: "" };
 
 testObservers("job-matrix", {
@@ -55,6 +65,9 @@ testObservers("job-matrix", {
     ...phases(["Running"], see, {
       "the instances are not listed yet": [{ plan }],
       "an instance is running": second("Running", {}),
+      "an instance failed with fail-fast": firstFailed(true, 1),
+      "an instance failed without fail-fast": firstFailed(false, 1),
+      "a Retry has kept a failed instance": firstFailed(true, 2),
       "the instances succeeded": second("Succeeded", { outputs }),
       "the outputs do not fit": second("Succeeded", {}, { bytesLeft: 0 }),
       "an instance failed": second("Failed", { outputs }),

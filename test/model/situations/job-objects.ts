@@ -3,12 +3,14 @@ import { expect } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
-import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { type JobContext, jobContext } from "#controllers/workflow-run/job/context.ts";
+import { matrixSeen, requestToInstances } from "#controllers/workflow-run/job/observe-matrix.ts";
 import type { JobPassContext, JobSeen } from "#controllers/workflow-run/job/observe-start.ts";
 import type { Found, Seen } from "#controllers/workflow-run/run/observed-state.ts";
 import { Budget, maxStatusBytes } from "#controllers/workflow-run/status/budget.ts";
 import { seenOf } from "#test/support/large-workflows.ts";
+import { parseTime } from "#util/time.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
@@ -42,6 +44,7 @@ export function planWith(build: JobSpec, action?: ActionSpec): Compiled<Workflow
 export interface Objects {
   readonly plan: Compiled<WorkflowPlan>;
   readonly id?: string;
+  readonly run?: Partial<WorkflowRunStatus>;
   /** By default, the dependencies have succeeded. */
   readonly jobs?: Readonly<Record<string, JobStatus>>;
   readonly workspace?: "Lost" | "foreign" | "absent" | "refused";
@@ -65,11 +68,11 @@ export function ownedRun(name: string, status?: Run["status"], spec: Partial<Run
 export function jobSeen(status: JobStatus, objects: Objects): JobSeen {
   const { plan, id = "build", workspace = "Bound", bytesLeft } = objects;
   const done = { phase: "Succeeded" } as const;
-  const jobs = { root: done, left: done, right: done, [id]: status, ...objects.jobs };
+  const jobs: Record<string, JobStatus> = { root: done, left: done, right: done, [id]: status, ...objects.jobs };
   const name = workspaceName(status);
   const seen: Seen = {
     ...empty,
-    run: { ...owner, status: { phase: "Running", jobs } },
+    run: { ...owner, status: { phase: "Running", jobs, ...objects.run } },
     source: { kind: "plan", compiled: plan, inputs: {} },
     workspaces: new Map(
       workspace === "absent" || workspace === "refused"
@@ -93,10 +96,15 @@ export function jobSeen(status: JobStatus, objects: Objects): JobSeen {
   if (!context) throw new RangeError(`there is no job ${id}: ${JSON.stringify(plan)}`);
   const budget = new Budget(undefined);
   if (bytesLeft !== undefined) budget.take(maxStatusBytes - "{}".length - bytesLeft);
+  const matrix = plan.ok && context.instance && jobs.build && jobContext(seen, plan.plan, "build", now);
+  const strategy = context.job.strategy;
   return {
     context: { ...context, ...objects.context },
     stored: status,
-    ending: undefined,
+    ending:
+      matrix && strategy
+        ? requestToInstances(matrixSeen({ context: matrix, ending: undefined, budget }, strategy))
+        : undefined,
     slots,
     backlog: { inTransit: 0, waitingForSlot: new Map() },
     budget,
@@ -131,3 +139,17 @@ export function inPhases<Status extends { readonly phase: string }, Given, Event
 }
 
 export const suspension = (isSuspended: boolean) => ({ type: "SUSPENSION_SEEN", isSuspended, now }) as const;
+
+/** The facts that the observers must report about a stopping job or Action. */
+export function stoppingParent(
+  { stopTime, pauseTime, steps = [] }: JobStatus | StepStatus,
+  hasFiles = true,
+  time = now,
+) {
+  return {
+    ...(stopTime && { cleanupUsedMs: (parseTime(pauseTime) ?? time) - Number(parseTime(stopTime)) }),
+    steps: steps.map(({ phase }) => phase),
+    hasFiles,
+    isTerminating: false,
+  };
+}

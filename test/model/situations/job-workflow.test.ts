@@ -6,7 +6,16 @@ import { type CallSeen, jobWorkflowObservers } from "#controllers/workflow-run/j
 import { type JobWorkflowEvent, jobWorkflowMachine } from "#machines/job-workflow/machine.ts";
 import { timestamp } from "#util/time.ts";
 import { childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
-import { cancel, groupCases, queuedCases, satisfied, sentByRetry, slotsSeen, waitingCases } from "./job-cases.ts";
+import {
+  cancel,
+  groupCases,
+  instanceCases,
+  queuedCases,
+  satisfied,
+  sentByRetry,
+  slotsSeen,
+  waitingCases,
+} from "./job-cases.ts";
 import { containing, ending, inPhases, invalid, jobSeen, now, type Objects, owner, planWith } from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";
 
@@ -42,6 +51,7 @@ testObservers("job-workflow", {
   inputs: observed(jobWorkflowMachine, jobWorkflowObservers, {
     ...phases(["Waiting"], see, {
       ...waitingCases(build, resolved),
+      ...instanceCases(build, resolved),
       ...groupCases(build, resolved),
       "the Runtime is missing": [batch, ...satisfied, resolved],
       "an input is invalid": [

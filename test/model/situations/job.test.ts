@@ -5,7 +5,16 @@ import { jobObservers, type StepsSeen, stepsSeen } from "#controllers/workflow-r
 import { type JobEvent, jobMachine } from "#machines/job/machine.ts";
 import { parseTime } from "#util/time.ts";
 import { artifact, job, step } from "../arrangements/workflow-stage.ts";
-import { cancel, groupCases, queuedCases, satisfied, sentByRetry, slotsSeen, waitingCases } from "./job-cases.ts";
+import {
+  cancel,
+  groupCases,
+  instanceCases,
+  queuedCases,
+  satisfied,
+  sentByRetry,
+  slotsSeen,
+  waitingCases,
+} from "./job-cases.ts";
 import {
   type Case,
   containing,
@@ -18,6 +27,7 @@ import {
   ownedRun,
   planWith,
   podLost,
+  stoppingParent,
   suspension,
   workspaceName,
 } from "./job-objects.ts";
@@ -100,6 +110,21 @@ const after =
       ms === 30_000 && { type: "TIME_OUT", message: "the job took longer than 30s", ...time },
     ];
   };
+
+const stoppingFor =
+  (ms: number) =>
+  (status: JobStatus): Case<Objects, JobEvent> => {
+    const time = { now: (parseTime(status.stopTime) ?? now) + ms };
+    const parent = stoppingParent(status, true, time.now);
+    const cleansUp =
+      Number(parent.cleanupUsedMs) < 300_000 && some(status, "Succeeded", "Failed", "Cancelled") && isOpen(status);
+    return [
+      { plan, context: time },
+      !isActive(status) && { type: "STEPS_ENDED", stopping: [parent], ...(!cleansUp && { outputs }), ...time },
+      { ...suspension(false), ...time },
+    ];
+  };
+
 const outputError = (status: JobStatus, reason: string) =>
   !some(status, "Failed", "Cancelled") && { reason, message: containing("output") };
 
@@ -107,6 +132,7 @@ testObservers("job", {
   inputs: observed(jobMachine, jobObservers, {
     ...phases(["Waiting"], see, {
       ...waitingCases(build, resolved),
+      ...instanceCases(build, resolved),
       ...groupCases(build, resolved),
       "started jobs are waiting": [
         {
@@ -188,18 +214,12 @@ testObservers("job", {
       ],
     }),
     ...phases(["Stopping"], see, {
-      "the job may clean up"(status) {
-        const cleansUp = status.stopTime !== undefined && some(status, "Succeeded", "Failed", "Cancelled");
-        return [
-          { plan },
-          !(cleansUp ? isOpen(status) : isActive(status)) && { type: "STEPS_ENDED", outputs, now },
-          suspension(false),
-        ];
-      },
+      "the cleanup deadline is near": stoppingFor(299_999),
+      "the cleanup deadline is reached": stoppingFor(300_000),
       "the files of a suspended run are lost, with attempts left": (status) => [
         { plan: retrying, workspace: "Lost", context: { isSuspended: true } },
         suspension(true),
-        !isActive(status) && { type: "STEPS_ENDED", outputs, ...retry, now },
+        !isActive(status) && { type: "STEPS_ENDED", stopping: [stoppingParent(status, false)], outputs, ...retry, now },
       ],
     }),
   }),

@@ -2,12 +2,23 @@ import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { actionSeen } from "#controllers/workflow-run/step/action.ts";
 import { type ActionSeen, stepActionObservers } from "#controllers/workflow-run/step/observe-action.ts";
 import { type StepActionEvent, stepActionMachine } from "#machines/step-action/machine.ts";
+import type { StoppingParent } from "#machines/work/cleanup.ts";
 import type { ActionWork } from "#workflows/plan.ts";
-import { type Case, inPhases, now, podLost, suspension } from "./job-objects.ts";
+import { type Case, inPhases, now, podLost, stoppingParent, suspension } from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";
-import { type StepObjects, stepPlan, stepSeen, stopping, turnCases } from "./step-cases.ts";
+import {
+  cancelAfter,
+  type StepObjects,
+  stepPlan,
+  stepSeen,
+  stoppedAgo,
+  stopping,
+  stoppingJob,
+  turnCases,
+} from "./step-cases.ts";
 
 const plan = stepPlan({ uses: "build" });
+const cleanup = stepPlan({ uses: "build", if: "always()" });
 const limited = stepPlan({ uses: "build", timeout: "30s", "continue-on-error": true });
 const end = { outputs: { version: "1" }, now };
 const phases = inPhases<StepStatus, StepObjects, StepActionEvent, ActionSeen>;
@@ -23,8 +34,12 @@ const finished = (status: StepStatus, more = {}): StepActionEvent | false =>
 
 const hasOwnCleanup = (status: StepStatus) =>
   status.reason === "Timeout" && some(status, "Succeeded", "Failed", "Cancelled");
-const ended = (status: StepStatus, cleansUp: boolean): StepActionEvent | false =>
-  !some(status, "Running") && !(cleansUp && some(status, "Waiting")) && { type: "STEPS_ENDED", ...end };
+const ended = (status: StepStatus, cleansUp: boolean, parents: StoppingParent[]): StepActionEvent | false =>
+  !some(status, "Running") && {
+    type: "STEPS_ENDED",
+    stopping: parents,
+    ...(cleansUp && some(status, "Waiting") ? { now } : end),
+  };
 
 const after =
   (ms: number) =>
@@ -48,7 +63,17 @@ testObservers("step-action", {
     ...phases(["Running"], see, {
       "the timeout is near": after(29_999),
       "the timeout is reached": after(30_000),
-      "the job is stopping": (status) => [{ plan, job: stopping }, finished(status), { type: "CANCEL" }],
+      "the job is stopping": (status) => [{ plan, job: stopping }, finished(status), cancelAfter(0, false)],
+      "the cleanup deadline is near": (status) => [
+        { plan: cleanup, job: stoppedAgo(299_999) },
+        finished(status),
+        cancelAfter(299_999, true),
+      ],
+      "the cleanup deadline is reached": (status) => [
+        { plan: cleanup, job: stoppedAgo(300_000) },
+        finished(status),
+        cancelAfter(300_000, true),
+      ],
       "the Pod is lost": (status) => [
         { plan, workspace: "Lost" },
         finished(status),
@@ -62,13 +87,23 @@ testObservers("step-action", {
       ],
     }),
     ...phases(["Stopping"], see, {
-      "the job continues": (status) => [{ plan }, ended(status, hasOwnCleanup(status)), suspension(false)],
+      "the job continues": (status) => [
+        { plan },
+        ended(status, hasOwnCleanup(status), [stoppingParent(status)]),
+        suspension(false),
+      ],
       "the job cleans up in a suspended run": (status) => [
         { plan, job: stopping, context: { isSuspended: true } },
-        ended(status, status.reason !== "Timeout" || hasOwnCleanup(status)),
+        status.reason === "Timeout"
+          ? ended(status, hasOwnCleanup(status), [stoppingJob("Stopping"), stoppingParent(status)])
+          : ended(status, true, [stoppingJob("Stopping")]),
         suspension(true),
       ],
-      "the files are lost": (status) => [{ plan, workspace: "Lost" }, ended(status, false), suspension(false)],
+      "the files are lost": (status) => [
+        { plan, workspace: "Lost" },
+        ended(status, false, [stoppingParent(status, false)]),
+        suspension(false),
+      ],
     }),
   }),
   sentBy: { JOB_RETRIED: "the statechart of the job", STEPS: "the statecharts of the Action's steps" },

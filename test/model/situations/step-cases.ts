@@ -1,7 +1,7 @@
 import { expect } from "vitest";
 import type { StepSpec } from "#api/kinds/job.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
-import { courseOf } from "#controllers/workflow-run/step/cleanup.ts";
+import { observeStopping } from "#controllers/workflow-run/step/cleanup.ts";
 import type { Chain } from "#controllers/workflow-run/step/context.ts";
 import type { StepSeen } from "#controllers/workflow-run/step/observe-start.ts";
 import { jobStepList } from "#controllers/workflow-run/step/scope.ts";
@@ -21,6 +21,16 @@ export interface StepObjects extends Objects {
 }
 
 export const stopping = { phase: "Stopping", ...ending, stopTime: timestamp(now) } as const;
+
+export const stoppedAgo = (ms: number) => ({ ...stopping, stopTime: timestamp(now - ms) });
+
+/** The facts about the stopping job, whose second step is in the given phase. */
+export const stoppingJob = (phase: StepStatus["phase"], cleanupUsedMs = 0) =>
+  ({ cleanupUsedMs, steps: ["Succeeded", phase], hasFiles: true, isTerminating: false }) as const;
+
+/** The CANCEL event of a running step that has either `if: always()` or no condition. */
+export const cancelAfter = (ms: number, isAlways: boolean) =>
+  ({ type: "CANCEL", stopping: [stoppingJob("Running", ms)], checksStatus: isAlways, value: isAlways }) as const;
 
 export const stepPlan = (subject: StepSpec) =>
   planWith(job([step("first"), { ...subject, name: "step" }]), {
@@ -44,7 +54,7 @@ export function stepSeen(subject: StepStatus, objects: StepObjects): StepSeen {
       context,
       job: status,
       stored: steps,
-      course: courseOf(context, status),
+      stopping: observeStopping(context, status),
       isAboutToEnd: false,
       budget,
       advance,
@@ -58,7 +68,7 @@ export function stepSeen(subject: StepStatus, objects: StepObjects): StepSeen {
 const facts = {
   type: "TURN_SEEN",
   job: { phase: "Running", message: "" },
-  course: "continues",
+  stopping: [],
   checksStatus: false,
   isSuspended: false,
   isAboutToEnd: false,
@@ -76,7 +86,7 @@ export function turnCases<Event>(subject: StepSpec, due: Event): Record<string, 
       { ...facts, isGate: subject.suspend !== undefined, ...more },
       due,
     ] as const;
-  const cleanup = { job: { phase: "Stopping", ...ending }, course: "cleans up" } as const;
+  const cleanup = { job: { phase: "Stopping", ...ending }, stopping: [stoppingJob("Waiting")] } as const;
   const tolerates = subject.suspend === undefined;
   return {
     "the step is due": reports({ value: true }, {}),
@@ -84,6 +94,10 @@ export function turnCases<Event>(subject: StepSpec, due: Event): Record<string, 
     "the job is about to end": reports({ value: true, isAboutToEnd: true }, { chain: { isAboutToEnd: true } }),
     "an earlier step failed": reports({ value: false, failedStep: "first" }, { first: { phase: "Failed" } }),
     "the job is stopping": reports({ ...cleanup, value: false }, { job: stopping }),
+    "the cleanup deadline is reached": reports(
+      { ...cleanup, stopping: [stoppingJob("Waiting", 300_000)], value: false },
+      { job: stoppedAgo(300_000) },
+    ),
     "the step cleans up": reports(
       { ...cleanup, value: true, checksStatus: true, message: containing("cancelled()") },
       { job: stopping },

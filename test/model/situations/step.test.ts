@@ -9,9 +9,19 @@ import { resultOutput } from "#workflows/runner-protocol.ts";
 import { artifact, job } from "../arrangements/workflow-stage.ts";
 import { type Case, compiled, containing, inPhases, invalid, now, ownedRun, owner, podLost } from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";
-import { type StepObjects, stepPlan, stepSeen, stopping, turn, turnCases } from "./step-cases.ts";
+import {
+  cancelAfter,
+  type StepObjects,
+  stepPlan,
+  stepSeen,
+  stoppedAgo,
+  stopping,
+  turn,
+  turnCases,
+} from "./step-cases.ts";
 
 const plan = stepPlan({ run: "true" });
+const cleanup = stepPlan({ run: "true", if: "always()" });
 const tolerant = stepPlan({ run: "true", "continue-on-error": "${{ true }}" });
 const github = compiled({
   github: {},
@@ -101,7 +111,19 @@ testObservers("step", {
         { type: "CHILD_SEEN", startTime: timestamp(now - 999), attempt: 2, reason: "BackingOff", message: "soon" },
       ),
       "the files are lost between two attempts": run({ phase: "Pending", attempt: 1 }, lost, { workspace: "Lost" }),
-      "the job is stopping": run(undefined, { type: "CANCEL" }, { job: stopping }),
+      "the job is stopping": run(undefined, cancelAfter(0, false), { job: stopping }),
+      "the cleanup deadline is near": run(undefined, cancelAfter(299_999, true), {
+        plan: cleanup,
+        job: stoppedAgo(299_999),
+      }),
+      "the cleanup deadline is reached": run(undefined, cancelAfter(300_000, true), {
+        plan: cleanup,
+        job: stoppedAgo(300_000),
+      }),
+      "a suspension has paused the cleanup": run(undefined, cancelAfter(1000, true), {
+        plan: cleanup,
+        job: { ...stoppedAgo(300_000), pauseTime: timestamp(now - 299_000) },
+      }),
       "the Run is terminating": run(undefined, false, { spec: { termination: { mode: "Immediate" } } }),
       "the files are lost": run(undefined, lost, filesLost),
       "the files are lost after scheduling": run({ phase: "Scheduled" }, false, filesLost),
