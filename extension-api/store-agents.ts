@@ -2,6 +2,7 @@
 import type { AgentLink } from "#agent-link/port.ts";
 import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
 import { annotations, labels } from "#api/labels.ts";
+import { describeStore } from "#api/store-location.ts";
 import { noAgentReason } from "#api/upload-api.ts";
 import { readAll } from "#files/bytes.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
@@ -11,7 +12,7 @@ import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";
 import { postOver } from "#sdk/artifacts/http-over.ts";
-import { describeStore, storeOfPod } from "#stores/descriptors.ts";
+import { storeOfPod } from "#stores/descriptors.ts";
 import { errorMessage } from "#util/error-message.ts";
 
 /** The number of agents to try for one request. */

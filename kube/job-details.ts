@@ -17,11 +17,14 @@ export interface JobPage {
   readonly jobs: JobStatuses;
 }
 
-const loadedPages = new WeakMap<JobStatuses, readonly JobPage[]>();
+/** The key is a symbol, so that copies of a run keep its pages, and JSON omits them. */
+const jobPages = Symbol("jobPages");
 
-/** Returns the pages from which a status was loaded, or undefined if the run stores its jobs in `status.jobs`. */
-export const pagesOf = (status: WorkflowRun["status"]): readonly JobPage[] | undefined =>
-  status?.jobs && loadedPages.get(status.jobs);
+/** A WorkflowRun as a client returns it. A large run carries its pages, so that the next status write can reuse them. */
+export type LoadedWorkflowRun = WorkflowRun & { readonly [jobPages]?: readonly JobPage[] };
+
+/** Returns the pages from which a run was loaded, or undefined if the run stores its jobs in `status.jobs`. */
+export const pagesOf = (run: LoadedWorkflowRun): readonly JobPage[] | undefined => run[jobPages];
 
 export const jobsAfter = (pages: readonly JobPage[]): JobStatuses => pages.at(-1)?.jobs ?? {};
 
@@ -30,12 +33,11 @@ export function nextPage(pages: readonly JobPage[], name: string, changes: strin
 }
 
 /** Replaces the summary and `jobDetails` in a stored status with the complete jobs. */
-export function withPages(run: WorkflowRun, pages: readonly JobPage[]): WorkflowRun {
+export function withPages(run: WorkflowRun, pages: readonly JobPage[]): LoadedWorkflowRun {
   if (run.status?.jobDetails === undefined) return run;
   const { jobDetails, ...status } = run.status;
   const jobs = applyChanges(jobsAfter(pages), JSON.parse(jobDetails.recent));
-  loadedPages.set(jobs, pages);
-  return { ...run, status: { ...status, jobs } };
+  return { ...run, status: { ...status, jobs }, [jobPages]: pages };
 }
 
 /**
@@ -97,7 +99,7 @@ export function withJobDetails(
         return warnOfSummary(run, "you do not have permission to get controllerrevisions in the API group apps");
       },
     );
-    const pages = pagesOf(loaded.status);
+    const pages = pagesOf(loaded);
     if (pages !== undefined) known.set(run.metadata.uid, pages);
     return loaded;
   }

@@ -3,7 +3,7 @@ import { type RunArtifactInput, RunSpec } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { boundOf } from "#api/schema.ts";
-import { storeDescriptors } from "#stores/descriptors.ts";
+import { describeStore, storeLocations } from "#api/store-location.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { listOf } from "./field-error.ts";
 import { instanceKey } from "./matrix.ts";
@@ -119,8 +119,8 @@ export function storeMismatch(producer: StoreOwner, consumer: StoreOwner): strin
   const to = consumer.spec.artifactStore;
   if (from === undefined) return `Runtime "${producer.name}" has no artifactStore`;
   if (to === undefined) return `Runtime "${consumer.name}" has no artifactStore`;
-  const a = storeDescriptors[from.driver].describe(from);
-  const b = storeDescriptors[to.driver].describe(to);
+  const a = describeStore(from);
+  const b = describeStore(to);
   if (a === b) return undefined;
   return `Runtimes "${producer.name}" and "${consumer.name}" use different artifact stores: ${a} and ${b}`;
 }
@@ -134,7 +134,7 @@ export function unreadable({ driver, location }: ArtifactRef, { name, spec }: St
   if (store === undefined) return `Runtime "${name}" has no artifactStore`;
   if (store.driver !== driver)
     return `the artifact was stored with driver ${driver}, while Runtime "${name}" uses driver ${store.driver}`;
-  const { container: what, containerOf } = storeDescriptors[driver];
+  const { container: what, containerOf } = storeLocations[driver];
   const [at, own] = [containerOf(location), containerOf(store)];
   // A reference need not name the claim.
   return at === undefined || at === own

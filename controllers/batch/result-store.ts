@@ -5,7 +5,7 @@
 import { hasFinishedItems, type Ledger, noStore, unfinishedOf } from "#api/batch-ledger.ts";
 import { completionsOf } from "#api/batches.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { describeStore } from "#stores/descriptors.ts";
+import { describeStore } from "#api/store-location.ts";
 import type { Seen } from "./seen.ts";
 
 export const storeOf = ({ spec }: Runtime): string => describeStore(spec.artifactStore) ?? noStore;

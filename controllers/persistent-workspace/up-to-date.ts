@@ -2,9 +2,10 @@ import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import { listedKeys } from "#api/references.ts";
+import { describeStore } from "#api/store-location.ts";
 import { referencesOfPod } from "#controllers/scheduler/pod-view.ts";
 import type { PodTemplateSpec } from "#kube/builtin.ts";
-import { describeStore, storeOfPod } from "#stores/descriptors.ts";
+import { storeOfPod } from "#stores/descriptors.ts";
 
 /**
  * Whether the Pods of a template provide everything that the Runtime's spec promises to Runs. A workspace never moves, so its Runs

@@ -4,9 +4,10 @@ import { isReservedVolume, podContainers, podVolumes } from "#api/pod-layout.ts"
 import { type Amounts, wholeNumbers } from "#api/quantity.ts";
 import { referenceKey } from "#api/references.ts";
 import { capacityOf } from "#api/runtimes.ts";
+import { describeStore } from "#api/store-location.ts";
 import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
-import { describeStore, storeOfPod } from "#stores/descriptors.ts";
+import { storeOfPod } from "#stores/descriptors.ts";
 import { parseJson } from "#util/json.ts";
 import { poolKey } from "./workload.ts";
 

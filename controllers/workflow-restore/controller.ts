@@ -13,7 +13,7 @@ import {
   needsArchive,
   rejectionOf,
 } from "#controllers/workflow-action/index.ts";
-import { inOrder } from "#controllers/workflow-run/actions/drain.ts";
+import { inOrder } from "#controllers/workflow-run/actions/apply.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { createSources } from "#controllers/workflow-run/run/source.ts";
 import { namespaces } from "#kube/builtin.ts";

@@ -13,15 +13,19 @@ export function progressOfSteps(steps: readonly StepStatus[]): Progress {
 }
 
 /** Describes an evaluated `if` for a statechart. */
-export function ifResult(condition: Condition | undefined, asked: ConditionResult) {
+export function ifResult(condition: Condition | undefined, result: ConditionResult) {
   const checksStatus = condition?.asksStatus === true;
-  return asked.ok
-    ? { checksStatus, value: asked.holds, message: notMet(condition) }
-    : { checksStatus, message: `if: ${asked.message}` };
+  return result.ok
+    ? { checksStatus, value: result.holds, message: notMet(condition) }
+    : { checksStatus, message: `if: ${result.message}` };
 }
 
 /** Evaluates an `if`. The default is `success()`. */
-export function asks(condition: Condition | undefined, values: () => Values, progress: Progress): ConditionResult {
+export function evaluateIf(
+  condition: Condition | undefined,
+  values: () => Values,
+  progress: Progress,
+): ConditionResult {
   if (condition === undefined || (!condition.asksStatus && !progress.success)) {
     return { ok: true, holds: progress.success };
   }
@@ -33,8 +37,8 @@ export function asks(condition: Condition | undefined, values: () => Values, pro
 export function holds(flag: Flag, values: () => Values): boolean {
   if (typeof flag === "boolean") return flag;
   const known = values();
-  const asked = known.ok ? evaluateCondition(flag, known.values) : known;
-  return asked.ok && asked.holds;
+  const result = known.ok ? evaluateCondition(flag, known.values) : known;
+  return result.ok && result.holds;
 }
 
 /** The message for a job or step whose `if` is false. */

@@ -11,42 +11,42 @@ import { gatesWait, recordEvent, workflowEnd } from "#controllers/status-events.
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";
 import { inSlices } from "#kube/in-slices.ts";
-import { type Informer, keysOf } from "#kube/informer.ts";
+import { keysOf } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
-import type { ResourceClient } from "#kube/resource.ts";
 import { isActive } from "#machines/work/derive.ts";
-import { isChildOf } from "#workflows/child-meta.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
 import { createActionInbox } from "./actions/inbox.ts";
 import { createEffects, effectsAtOnce } from "./children/effects.ts";
-import { isUnasked, lacksTtl } from "./children/follow-ups.ts";
+import { lacksTtl, needsTermination } from "./children/follow-ups.ts";
+import { findChildren, isCacheStale } from "./children/lookup.ts";
 import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./children/names.ts";
 import { createGroups } from "./concurrency/groups.ts";
 import { gatheringMs, isRoutine, isWide } from "./pace.ts";
-import { createRightOfWay, type Yielding } from "./right-of-way.ts";
-import { advancing, type Effect } from "./run/advance.ts";
+import { advancing } from "./run/advance.ts";
+import { type ObservedState, planIn, type Source } from "./run/context.ts";
 import { deprecatedUse } from "./run/deprecated-fields.ts";
+import type { Effect } from "./run/effects.ts";
 import { familyOf, ownerOf, waitsForResume } from "./run/family.ts";
-import type { Found, Seen, Source } from "./run/observed-state.ts";
 import { createSources } from "./run/source.ts";
 import { writeStatus } from "./status/write.ts";
+import { createThrottle, type Limiter } from "./throttle.ts";
 
 export interface WorkflowSettings {
   /** The TTL that a job's workspace gets when the job ends, in seconds. */
   readonly workspaceTtlSeconds: number;
   /** Whether spec.shutdown, and changes to spec.suspend after the start, are honored. By default they are. */
   readonly deprecatedFields?: "honour" | "ignore";
-  readonly hasContainers?: Seen["hasContainers"];
+  readonly hasContainers?: ObservedState["hasContainers"];
 }
 
 /** The in-memory state for a run. Losing it costs only a little time. */
-interface Memory {
+interface RunState {
   /** When child Runs were first seen, by UID. */
-  sightings: Map<string, number>;
+  firstSeenTimes: Map<string, number>;
   /** The children that the API server rejected, by name. */
   readonly refused: Map<string, string>;
-  /** When the run became wide, by the monotonic clock. Undefined if it was not wide after the last pass. */
+  /** When the run became wide, by the monotonic clock. Undefined if it was not wide after the last reconcile. */
   wideSince?: number | undefined;
 }
 
@@ -62,14 +62,14 @@ export function createWorkflowRunController(
   const workflowRunClient = client.of(workflowRuns);
   const sources = createSources(deps, informers);
   const actionInbox = createActionInbox(deps, informers);
-  const memories = new Map<string, Memory>();
-  const rightOfWay = createRightOfWay(clock);
+  const states = new Map<string, RunState>();
+  const throttle = createThrottle(clock);
   const family = familyOf(informers);
   const turnsOf = createGroups(informers, clock, (run) => controller.enqueue(keyOf(run)));
   const effects = createEffects(deps, informers, {
     workspaceTtlSeconds: settings.workspaceTtlSeconds,
     freeze: sources.freeze,
-    onRefused: (run, name, message) => memoryOf(run.metadata.uid).refused.set(name, message),
+    onRefused: (run, name, message) => stateOf(run.metadata.uid).refused.set(name, message),
     waitingActions: actionInbox.waiting,
     again: (run) => controller.enqueue(keyOf(run)),
   });
@@ -107,62 +107,62 @@ export function createWorkflowRunController(
   function wakeOwner(child: KubeObject | undefined, canWait = false): void {
     const owner = ownerOf(child);
     if (owner === undefined) return;
-    const wide = memories.get(owner.uid)?.wideSince !== undefined;
+    const wide = states.get(owner.uid)?.wideSince !== undefined;
     // A step of a small run is about to start.
-    if (canWait && !wide) rightOfWay.claim();
+    if (canWait && !wide) throttle.noteSmallRun();
     const gathers = canWait || wide;
     controller.enqueue(`${child?.metadata.namespace}/${owner.name}`, { afterMs: gathers ? gatheringMs : 0 });
   }
 
   /** Records whether the run is wide and, if it is, returns the function that makes its requests. */
-  function pace(run: WorkflowRun, { jobs = {} }: WorkflowRunStatus, signal: AbortSignal): Yielding | undefined {
-    const memory = memoryOf(run.metadata.uid);
-    memory.wideSince = isWide(Object.values(jobs).filter(isActive).length)
-      ? (memory.wideSince ?? clock.monotonic())
+  function pace(run: WorkflowRun, { jobs = {} }: WorkflowRunStatus, signal: AbortSignal): Limiter | undefined {
+    const state = stateOf(run.metadata.uid);
+    state.wideSince = isWide(Object.values(jobs).filter(isActive).length)
+      ? (state.wideSince ?? clock.monotonic())
       : undefined;
-    if (memory.wideSince === undefined) return undefined;
+    if (state.wideSince === undefined) return undefined;
     const isAwaited = () => actionInbox.waiting(run).length > 0;
-    return rightOfWay.yielding({ wideSince: memory.wideSince, signal, isAwaited });
+    return throttle.limiter({ wideSince: state.wideSince, signal, isAwaited });
   }
 
   function forget(uid: string): void {
     actionInbox.forget(uid);
-    memories.delete(uid);
+    states.delete(uid);
     sources.forget(uid);
   }
 
-  function memoryOf(uid: string): Memory {
-    let memory = memories.get(uid);
-    if (memory === undefined) {
-      memory = { sightings: new Map(), refused: new Map() };
-      memories.set(uid, memory);
+  function stateOf(uid: string): RunState {
+    let state = states.get(uid);
+    if (state === undefined) {
+      state = { firstSeenTimes: new Map(), refused: new Map() };
+      states.set(uid, state);
     }
-    return memory;
+    return state;
   }
 
   function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    let yielding: Yielding | undefined;
-    return drive<Seen, WorkflowRunStatus, Effect | FollowUp | AnswerActions>(
+    let limiter: Limiter | undefined;
+    return drive<ObservedState, WorkflowRunStatus, Effect | FollowUp | ReportResults>(
       {
         gather: () => gather(key),
-        step: async (seen, time) => {
-          const pass = await inSlices(advancing({ ...seen, turns: turnsOf(seen.run, time) }, time), clock);
-          const { status, changed, effects: due, answers, applied } = pass;
-          yielding = pace(seen.run, status, signal);
-          if (due.length > 0 && yielding === undefined) rightOfWay.claim();
+        step: async (observed, time) => {
+          const update = await inSlices(advancing({ ...observed, turns: turnsOf(observed.run, time) }, time), clock);
+          const { status, changed, effects: due, results, applied } = update;
+          limiter = pace(observed.run, status, signal);
+          if (due.length > 0 && limiter === undefined) throttle.noteSmallRun();
           // Actions that changed nothing are not recorded, but still get a result.
-          const answer: AnswerActions = {
-            type: "answer",
+          const report: ReportResults = {
+            type: "reportResults",
             applied,
-            answers: [...(status.appliedActions ?? []), ...(changed ? [] : answers)],
+            results: [...(status.appliedActions ?? []), ...(changed ? [] : results)],
           };
-          return { status, changed, effects: [answer, ...due, { type: "followUp", status }] };
+          return { status, changed, effects: [report, ...due, { type: "followUp", status }] };
         },
-        persist: async (seen, status) => {
-          const run = await protect(deps, informers, seen.run, status);
+        persist: async (observed, status) => {
+          const run = await protect(deps, informers, observed.run, status);
           const reported = withKstatus("WorkflowRun", status, clock.now());
           const written = await writeStatus(client, run, reported, {
-            plan: seen.source.kind === "plan" && seen.source.compiled.ok ? seen.source.compiled.plan : undefined,
+            plan: planIn(observed.source),
             hasEarlierAgents: () =>
               informers.pods
                 .byIndex("namespace", run.metadata.namespace ?? "")
@@ -175,26 +175,26 @@ export function createWorkflowRunController(
           }
           for (const field of deprecatedUse(run.status, status)) warnOfField(deps, run, field);
         },
-        run: async (effect, seen) => {
-          if (effect.type === "followUp") return effects.follow(seen, effect.status);
-          if (effect.type === "answer") {
+        run: async (effect, observed) => {
+          if (effect.type === "followUp") return effects.follow(observed, effect.status);
+          if (effect.type === "reportResults") {
             for (const { action, name } of effect.applied) {
               const message = `${action} was applied, as requested by WorkflowAction ${name}`;
-              recordEvent(deps.recorder, workflowRuns, seen.run, {
+              recordEvent(deps.recorder, workflowRuns, observed.run, {
                 type: "Normal",
                 reason: "WorkflowActionApplied",
                 message,
               });
             }
-            return actionInbox.reportResults(effects.stored(seen), effect.answers, seen.inbox);
+            return actionInbox.reportResults(effects.stored(observed), effect.results, observed.inbox);
           }
-          const perform = () => effects.perform(effect, seen);
+          const perform = () => effects.perform(effect, observed);
           const startsStep = effect.type === "createRun" || effect.type === "createWorkspace";
-          return startsStep && yielding ? yielding(perform) : perform();
+          return startsStep && limiter ? limiter(perform) : perform();
         },
         lanes: {
           laneOf: (effect) =>
-            effect.type === "followUp" || effect.type === "answer" ? effect.type : `job ${effect.job}`,
+            effect.type === "followUp" || effect.type === "reportResults" ? effect.type : `job ${effect.job}`,
           limit: effectsAtOnce,
         },
         nextWake,
@@ -204,7 +204,7 @@ export function createWorkflowRunController(
     );
   }
 
-  async function gather(key: string): Promise<Seen | undefined> {
+  async function gather(key: string): Promise<ObservedState | undefined> {
     const cached = informers.workflowRuns.get(key);
     if (cached === undefined || cached.metadata.deletionTimestamp !== undefined || isPlaceholder(cached))
       return undefined;
@@ -215,94 +215,58 @@ export function createWorkflowRunController(
     const { uid } = run.metadata;
     const ownRuns = informers.runs.byIndex("ownerOfUnfinished", uid);
     const ownWorkspaces = informers.workspaces.byIndex("owner", uid);
-    if (hasEnded(run.status?.phase) && !ownRuns.some(isUnasked) && !ownWorkspaces.some(lacksTtl) && !isBusy) {
+    if (hasEnded(run.status?.phase) && !ownRuns.some(needsTermination) && !ownWorkspaces.some(lacksTtl) && !isBusy) {
       forget(uid);
       return undefined;
     }
-    const memory = memoryOf(uid);
+    const state = stateOf(uid);
     const ownChildren = informers.workflowRuns.byIndex("owner", uid);
     const ownBatches = informers.batches.byIndex("owner", uid);
-    memory.sightings = new Map(
+    state.firstSeenTimes = new Map(
       [...ownRuns, ...ownChildren, ...ownBatches].map(({ metadata }) => [
         metadata.uid,
-        memory.sightings.get(metadata.uid) ?? clock.now(),
+        state.firstSeenTimes.get(metadata.uid) ?? clock.now(),
       ]),
     );
     const parent = family.parentOf(run);
     const holder = family.holderOf(run);
     const inbox = await actionInbox.read(run);
     const isRetried = inbox.pending.some(({ spec }) => spec.action === "Retry");
-    const isOver = hasEnded(run.status?.phase) && !isRetried;
-    const source: Source = isOver ? { kind: "over" } : await sources.of(run);
+    const isFinal = hasEnded(run.status?.phase) && !isRetried;
+    const source: Source = isFinal ? { kind: "ended" } : await sources.of(run);
     // A run can have very many finished Runs, and only a Retry needs all of them.
     const neededRuns = isRetried ? informers.runs.byIndex("owner", uid) : ownRuns;
-    const seen: Seen = {
+    return {
       run,
       source,
-      honoursDeprecated: settings.deprecatedFields !== "ignore",
+      honorsDeprecated: settings.deprecatedFields !== "ignore",
       inbox,
-      runs: await find(run, neededRuns, namedRuns(run), informers.runs, runClient),
-      workspaces: await find(run, ownWorkspaces, namedWorkspaces(run), informers.workspaces, workspaceClient),
+      runs: await findChildren(run, neededRuns, namedRuns(run), informers.runs, runClient),
+      workspaces: await findChildren(run, ownWorkspaces, namedWorkspaces(run), informers.workspaces, workspaceClient),
       ...(parent !== undefined && { parent, root: family.rootOf(parent) }),
       ...(holder !== undefined && { heldBy: holder.metadata.name }),
       waitingBelow: () => [...family.below(run)].filter(waitsForResume).map(({ metadata }) => metadata.name),
-      children: await find(run, ownChildren, namedChildren(run), informers.workflowRuns, workflowRunClient),
-      batches: await find(run, ownBatches, namedBatches(run), informers.batches, client.of(batches)),
+      children: await findChildren(run, ownChildren, namedChildren(run), informers.workflowRuns, workflowRunClient),
+      batches: await findChildren(run, ownBatches, namedBatches(run), informers.batches, client.of(batches)),
       relatives: () => family.relativesOf(run),
       runtimeOf: (name) => informers.runtimes.get(`${run.metadata.namespace}/${name}`),
       hasContainers: settings.hasContainers,
-      refused: memory.refused,
-      sightings: memory.sightings,
+      refused: state.refused,
+      firstSeenTimes: state.firstSeenTimes,
     };
-    return seen;
   }
 
-  /**
-   * Returns the run's children, and the objects that have the names that the stored status expects. A name that is not cached is
-   * read from the API server, because the consequences of its absence are irreversible.
-   */
-  async function find<T extends KubeObject>(
-    owner: WorkflowRun,
-    own: readonly T[],
-    names: readonly string[],
-    informer: Informer<T>,
-    live: ResourceClient<T>,
-  ): Promise<Map<string, Found<T>>> {
-    const found = new Map<string, Found<T>>(own.map((object) => [object.metadata.name, { kind: "owned", object }]));
-    const { namespace } = owner.metadata;
-    await Promise.all(
-      names
-        .filter((name) => !found.has(name))
-        .map(async (name) => {
-          const object = informer.get(`${namespace}/${name}`) ?? (await orNothing(live.get({ namespace, name })));
-          if (object === undefined) found.set(name, { kind: "absent" });
-          else found.set(name, isChildOf(object, owner) ? { kind: "owned", object } : { kind: "foreign" });
-        }),
-    );
-    return found;
-  }
-
-  function nextWake(status: WorkflowRunStatus, seen: Seen): Outcome {
-    if (status.phase === "Pending" && seen.source.kind === "unfrozen")
+  function nextWake(status: WorkflowRunStatus, observed: ObservedState): Outcome {
+    if (status.phase === "Pending" && observed.source.kind === "unfrozen")
       return after(0, "start from the template snapshot");
     // Actions have still been processed, so a run whose templates cannot be read can be stopped.
-    if (seen.source.kind === "unavailable") return retry(seen.source.error);
-    if (hasEnded(seen.run.status?.phase) && !hasEnded(status.phase)) return after(0, "the next attempt begins");
-    if (actionInbox.hasReportedResults(effects.stored(seen)))
+    if (observed.source.kind === "unavailable") return retry(observed.source.error);
+    if (hasEnded(observed.run.status?.phase) && !hasEnded(status.phase)) return after(0, "the next attempt begins");
+    if (actionInbox.hasReportedResults(effects.stored(observed)))
       return after(0, "remove the records of completed actions");
-    return !hasEnded(status.phase) && isCacheStale(seen) ? after(recheckIntervalMs, "a delayed watch event") : done;
-  }
-
-  /** Whether a live read found a child that is missing from the caches. */
-  function isCacheStale({ run, runs: ownRuns, workspaces, children, batches: ownBatches }: Seen): boolean {
-    const knows = (informer: Informer<KubeObject>, found: Iterable<[string, Found<unknown>]>) =>
-      [...found].every(([name, { kind }]) => kind !== "owned" || informer.get(`${run.metadata.namespace}/${name}`));
-    return (
-      !knows(informers.runs, ownRuns) ||
-      !knows(informers.workspaces, workspaces) ||
-      !knows(informers.batches, ownBatches ?? []) ||
-      !knows(informers.workflowRuns, children)
-    );
+    return !hasEnded(status.phase) && isCacheStale(observed, informers)
+      ? after(recheckIntervalMs, "a delayed watch event")
+      : done;
   }
 
   return controller;
@@ -315,11 +279,11 @@ function warnOfField({ recorder, tally }: ControllerDeps, run: WorkflowRun, fiel
   recordEvent(recorder, workflowRuns, run, { type: "Warning", reason: "DeprecatedField", message });
 }
 
-interface AnswerActions {
-  readonly type: "answer";
+interface ReportResults {
+  readonly type: "reportResults";
   /** The actions that changed the run. */
   readonly applied: readonly AppliedAction[];
-  readonly answers: readonly AppliedAction[];
+  readonly results: readonly AppliedAction[];
 }
 
 interface FollowUp {

@@ -1,4 +1,4 @@
-/** Decides how soon a change causes a pass. The cost of a pass, and of its status write, grows with the size of the run. */
+/** Decides how soon a change causes a reconcile. The cost of a reconcile, and of its status write, grows with the size of the run. */
 import type { Run } from "#api/kinds/run.ts";
 
 /** A run with this many running jobs collects changes, so that many steps share one status write. */

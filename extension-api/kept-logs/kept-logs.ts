@@ -1,9 +1,10 @@
 import { labels } from "#api/labels.ts";
+import { describeStore } from "#api/store-location.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { asError } from "#kube/outcome.ts";
 import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";
 import { getOver } from "#sdk/artifacts/http-over.ts";
-import { describeStore, storeOfPod } from "#stores/descriptors.ts";
+import { storeOfPod } from "#stores/descriptors.ts";
 import { type KeptAttempts, type KeptLogs, LogUnavailableError } from "../logs/ports.ts";
 import type { StoreAgentDeps } from "../store-agents.ts";
 import { type FetchAttempt, keptLog } from "./kept-log.ts";

@@ -6,9 +6,9 @@ import { type ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches, runtimes } from "#api/resources.ts";
 import { agentResultsPath, type ResultsRequest } from "#api/results-api.ts";
+import { describeStore } from "#api/store-location.ts";
 import { noAgentReason } from "#api/upload-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { describeStore } from "#stores/descriptors.ts";
 import { askStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
 
 const maxWaitMs = 1000;

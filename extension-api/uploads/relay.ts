@@ -1,9 +1,9 @@
 import { checkSchema } from "#api/check-schema.ts";
 import { runtimes } from "#api/resources.ts";
 import { maxInlineArchiveBytes } from "#api/source.ts";
+import { describeStore } from "#api/store-location.ts";
 import { agentUploadPath, UploadRequest, type UploadResponse } from "#api/upload-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { describeStore } from "#stores/descriptors.ts";
 import { askStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
 
 /**

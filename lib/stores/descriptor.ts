@@ -2,9 +2,6 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import type { Volume, VolumeMount } from "#kube/builtin.ts";
 
-/** The location fields that a store and a reference have in common. */
-export type Coordinates = Pick<ArtifactRef["location"], "filesystem" | "s3"> | ArtifactStoreSpec;
-
 /** What the agent's container needs to reach a store. */
 export interface StoreAccess {
   readonly args: readonly string[];
@@ -16,11 +13,6 @@ export interface StoreAccess {
 
 /** Describes the stores of one driver without opening them. It is pure, and does not include the client code. */
 export interface StoreDescriptor {
-  /** Returns a human-readable location of the store. Equal strings mean the same location. */
-  describe(store: ArtifactStoreSpec): string;
-  /** The kind and name of the resource that holds the data. A reference does not have to name it. */
-  readonly container: string;
-  containerOf(at: Coordinates): string | undefined;
   /** Whether a reference of this driver points into the store. */
   holds(store: ArtifactStoreSpec, location: ArtifactRef["location"]): boolean;
   access(store: ArtifactStoreSpec): StoreAccess | undefined;

@@ -15,11 +15,6 @@ export function storeAccess(store: ArtifactStoreSpec | undefined): StoreAccess |
   return store && storeDescriptors[store.driver].access(store);
 }
 
-/** Returns the location of a store, such as `claim results`. Equal strings mean the same location. */
-export function describeStore(store: ArtifactStoreSpec | undefined): string | undefined {
-  return store && storeDescriptors[store.driver].describe(store);
-}
-
 /** Returns the store that a Pod's agent uses. During a rollout, it can differ from the store in the Runtime's spec. */
 export function storeOfPod(pod: AgentPod): ArtifactStoreSpec | undefined {
   const flag = (name: string) => agentFlag(pod, name);

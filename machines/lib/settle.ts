@@ -1,6 +1,7 @@
 import type { AnyStateMachine, EmittedFrom, EventFromLogic, SnapshotFrom } from "xstate";
 import { finish, type Work } from "#util/work.ts";
 import type { TransitionMeta, Writer } from "./meta.ts";
+import { nextEvent, type Observers } from "./observe.ts";
 import { scopeOf } from "./scope.ts";
 
 /** A change from one state to another that an event caused. */
@@ -118,4 +119,14 @@ export function* settling<M extends AnyStateMachine>(options: {
     if (!next.changed) break;
   }
   return { snapshot, effects, changed: snapshot !== options.snapshot, taken };
+}
+
+/** Like {@link settle}, for a statechart that gets all of its events from observers with the same input. */
+export function settleWith<M extends AnyStateMachine, Input>(
+  machine: M,
+  snapshot: SnapshotFrom<M>,
+  observers: Observers<M, Input>,
+  input: Input,
+): Settled<M> {
+  return settle({ machine, snapshot, observe: (current) => nextEvent(machine, current, observers, input) });
 }

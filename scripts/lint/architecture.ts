@@ -20,7 +20,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   serving: ["api", "agent-link", "kube", "process", "tls"],
   files: ["api", "kube", "process", "tls"],
   stores: ["api", "kube", "process", "tls", "files"],
-  workflows: ["api", "machines", "kube", "process", "tls", "stores"],
+  workflows: ["api", "machines", "kube"],
   archive: ["api", "kube", "process", "stores", "workflows"],
   controllers: [...libraries, "agent-link", "archive"],
   webhook: libraries,

@@ -4,7 +4,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import type { Found, Seen } from "#controllers/workflow-run/run/observed-state.ts";
+import type { Found, ObservedState } from "#controllers/workflow-run/run/context.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 
 /** Steps full of expressions. */
@@ -87,7 +87,7 @@ export function seenOf(
   run: WorkflowRun,
   children: readonly Run[] = [],
   workspaces: readonly PersistentWorkspace[] = [],
-): Seen {
+): ObservedState {
   const found = <T extends KubeObject>(objects: readonly T[]): Map<string, Found<T>> =>
     new Map(objects.map((object) => [object.metadata.name, { kind: "owned", object }]));
   return {
@@ -98,9 +98,9 @@ export function seenOf(
     children: new Map(),
     waitingBelow: () => [],
     inbox: { pending: [], reported: [] },
-    honoursDeprecated: true,
+    honorsDeprecated: true,
     runtimeOf: () => runtime,
     refused: new Map(),
-    sightings: new Map(),
+    firstSeenTimes: new Map(),
   };
 }

@@ -5,7 +5,7 @@ import { workflowRuns } from "#api/resources.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { answersWithoutTarget, createAnswering, isTarget, stamp } from "#controllers/workflow-action/index.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { inOrder } from "./drain.ts";
+import { inOrder } from "./apply.ts";
 
 /** The WorkflowActions that one run has to process. */
 export interface Inbox {
@@ -19,15 +19,15 @@ export interface Inbox {
 export interface ActionInbox {
   /** Whether there is anything to do, according to the caches. */
   isBusy(run: WorkflowRun): boolean;
-  /** Returns the UIDs of the actions that are waiting for a pass, according to the caches. */
+  /** Returns the UIDs of the actions that are waiting for a reconcile, according to the caches. */
   waiting(run: WorkflowRun): readonly string[];
   read(run: WorkflowRun): Promise<Inbox>;
   /**
    * Writes the results of actions whose effects, if any, are already stored. The actor is recorded on the run first.
    *
-   * @param inbox the actions that this pass read from the API server; each result is written with the version that was read
+   * @param inbox the actions that this reconcile read from the API server; each result is written with the version that was read
    */
-  reportResults(run: WorkflowRun, answers: readonly AppliedAction[], inbox: Inbox): Promise<void>;
+  reportResults(run: WorkflowRun, results: readonly AppliedAction[], inbox: Inbox): Promise<void>;
   /** Whether the status still has records of actions whose results have been written. */
   hasReportedResults(run: WorkflowRun): boolean;
   /** Forgets what this process knows about a run. */
@@ -78,22 +78,22 @@ export function createActionInbox(deps: ControllerDeps, informers: Informers): A
       }
       return { pending, reported: recorded.map(({ uid }) => uid).filter((uid) => done.has(uid)) };
     },
-    async reportResults(run, answers, { pending }) {
+    async reportResults(run, results, { pending }) {
       const done = reportedFor(run);
       const fresh = new Map(pending.map((action) => [action.metadata.uid, action]));
-      const open: { readonly answer: AppliedAction; readonly live: WorkflowAction }[] = [];
-      for (const answer of answers) {
-        if (done.has(answer.uid)) continue;
-        const live = fresh.get(answer.uid) ?? (await answering.find(answer, run.metadata.namespace));
-        if (live !== undefined && (live.status?.phase ?? "Pending") === "Pending") open.push({ answer, live });
-        else done.add(answer.uid);
+      const open: { readonly result: AppliedAction; readonly live: WorkflowAction }[] = [];
+      for (const result of results) {
+        if (done.has(result.uid)) continue;
+        const live = fresh.get(result.uid) ?? (await answering.find(result, run.metadata.namespace));
+        if (live !== undefined && (live.status?.phase ?? "Pending") === "Pending") open.push({ result, live });
+        else done.add(result.uid);
       }
       reported.set(run.metadata.uid, done);
-      const acted = open.findLast(({ answer }) => answer.outcome === "Succeeded");
+      const acted = open.findLast(({ result }) => result.outcome === "Succeeded");
       if (acted !== undefined) await actor(run, acted.live);
-      for (const { answer, live } of open) {
-        await answering.answer(live, answer);
-        done.add(answer.uid);
+      for (const { result, live } of open) {
+        await answering.answer(live, result);
+        done.add(result.uid);
       }
     },
     hasReportedResults: (run) => run.status?.appliedActions?.some(({ uid }) => reportedFor(run).has(uid)) ?? false,

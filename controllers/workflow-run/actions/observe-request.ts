@@ -1,10 +1,11 @@
+import { batchEntry } from "#api/batches.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { workflowActionMachine } from "#machines/workflow-action/machine.ts";
 import { gateOutputs } from "#workflows/gate-outputs.ts";
 import { outputsUseInputs } from "#workflows/input-use.ts";
 import { missingArtifact } from "#workflows/retry-set.ts";
 import { ownerOf } from "../run/family.ts";
-import { bytesOf } from "../status/budget.ts";
+import { bytesOf, freeBytes, freeBytesForInputs } from "../status/budget.ts";
 import type { ActionRequest } from "./request.ts";
 
 /** Reports what a WorkflowAction requests, and the state of its run after the preceding actions. */
@@ -33,14 +34,20 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
     const { action, snapshot, heldBy } = request;
     if (action.spec.action !== "Resume") return undefined;
     const suspended = snapshot.context.status.suspended === true;
-    return { ...gates(request), phase: snapshot.value, suspended, heldBy, waitingBelow: request.waitingBelow() };
+    return {
+      ...gates(request),
+      phase: snapshot.value,
+      suspended,
+      heldBy,
+      waitingBelow: request.waitingBelow?.() ?? [],
+    };
   },
   APPROVAL_DENIED({ action, snapshot, selector, approvable, denial, now }) {
     if (action.spec.action !== "Resume" || denial === undefined) return undefined;
     const suspended = snapshot.context.status.suspended === true;
     return { selector, suspended, approvable: approvable.length, message: denial, now };
   },
-  GATE_OUTPUTS_SEEN({ action, approvable, supplied, budget, now }) {
+  GATE_OUTPUTS_SEEN({ action, approvable, supplied, snapshot, now }) {
     if (action.spec.action !== "Resume" || approvable.length === 0) return undefined;
     const results = approvable.map(({ node, work }) => {
       const result = gateOutputs(node.name, work.outputs, supplied);
@@ -48,7 +55,7 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
         ? { gate: node.name, bytes: bytesOf(result.outputs) }
         : { message: result.message, causes: result.causes };
     });
-    return { gates: results, freeBytes: budget.left, now };
+    return { gates: results, freeBytes: freeBytes(snapshot.context.status), now };
   },
   INPUTS_INVALID(request) {
     const rerun = request.rerun();
@@ -58,15 +65,17 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
     const rerun = request.rerun();
     if (!rerun?.ok) return undefined;
     const { plan, jobs, set, changed, addedBytes } = rerun;
+    const { run, runUids = [], batches = [] } = request;
+    const storeEntries = new Set([...runUids, ...batches.map(({ metadata }) => batchEntry(metadata.uid))]);
     return {
       ...retryOptions(request),
       jobIds: [...set.keys()],
       changedInputs: [...changed],
       outputsUseChangedInputs: outputsUseInputs(plan, changed),
       // A restored run has no Runs for the jobs that it kept, but the archive has preserved their artifacts.
-      missingArtifact: missingArtifact(plan, jobs, set, request.run.status?.restoredFrom ? undefined : request.runUids),
+      missingArtifact: missingArtifact(plan, jobs, set, run.status?.restoredFrom ? undefined : storeEntries),
       addedBytes,
-      freeBytes: request.budget.leftForInputs,
+      freeBytes: freeBytesForInputs(run.status),
     };
   },
 };

@@ -1,4 +1,3 @@
-import { batchEntry } from "#api/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction, WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -9,7 +8,6 @@ import { templatesIn } from "#workflows/collect-templates.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";
-import { Budget } from "../status/budget.ts";
 import { requestObservers } from "./observe-request.ts";
 import { requestOf } from "./request.ts";
 import { describeRerun } from "./retry.ts";
@@ -28,22 +26,10 @@ export function previewRetry(
   retry: NonNullable<WorkflowActionSpec["retry"]>,
   now: number,
 ): Pick<AppliedAction, "outcome" | "reason" | "message"> {
-  const { run, runUids, batches } = target;
+  const { run } = target;
   const { name } = run.metadata;
-  const plan = planOf(target);
   const action = { metadata: run.metadata, spec: { workflowRef: { name }, action: "Retry", retry } };
-  const request = requestOf(action, {
-    run,
-    snapshot: restoreWorkflowRun(run.status),
-    ...(plan && { plan }),
-    isGraphUnavailable: false,
-    waitingBelow: () => [],
-    runUids: new Set([...runUids, ...batches.map(({ metadata }) => batchEntry(metadata.uid))]),
-    batches,
-    outputsSoFar: () => ({}),
-    budget: new Budget(run.status),
-    now,
-  });
+  const request = requestOf(action, { ...target, plan: planOf(target), now }, restoreWorkflowRun(run.status));
   const rejection = rejectionOf(requestObservers, request);
   if (rejection !== undefined) return rejection;
   const jobs = describeRerun(request, Number.POSITIVE_INFINITY);

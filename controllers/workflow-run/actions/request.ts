@@ -1,40 +1,39 @@
 import type { Batch } from "#api/kinds/batch.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
-import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { TakenTransition } from "#machines/lib/settle.ts";
 import { type WorkflowRunSnapshot, workflowRunStatus } from "#machines/workflow-run/machine.ts";
 import { authorsOf } from "#workflows/approvers.ts";
 import { matchesNode, parseNodeFieldSelector } from "#workflows/node-field-selector.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
-import type { Budget } from "../status/budget.ts";
+import { allOwned, planIn, type RunContext } from "../run/context.ts";
+import { outputsSoFar } from "../run/observers.ts";
 import { type ActiveGate, activeGates, whyDenied } from "./gates.ts";
 import { planRerun, type RerunPlan } from "./plan-rerun.ts";
 
-/** The context in which an action is applied. */
-export interface ApplyContext {
-  readonly run: WorkflowRun;
-  /** The top-level run, if this run has a parent. */
-  readonly root?: WorkflowRun | undefined;
-  /** The run's state after the preceding actions. */
-  readonly snapshot: WorkflowRunSnapshot;
+/** The run to which an action applies. A preview and an archived run omit the fields that a Retry does not need. */
+export interface ActionTarget extends Pick<RunContext, "run" | "root" | "heldBy" | "now"> {
   /** The graph, or undefined if it is unknown or no longer needed. */
-  readonly plan?: WorkflowPlan;
+  readonly plan?: WorkflowPlan | undefined;
   /** Whether the graph is temporarily unreadable. */
-  readonly isGraphUnavailable: boolean;
-  /** The name of the suspended ancestor run, if there is one. */
-  readonly heldBy?: string;
-  /** Returns the names of the descendant runs that are waiting for a separate Resume. */
-  waitingBelow(): readonly string[];
-  /** UIDs of the child Runs that exist, and the store entries of the child Batches. */
-  readonly runUids: ReadonlySet<string>;
+  readonly isGraphUnavailable?: boolean;
+  /** The UIDs of the child Runs that exist. */
+  readonly runUids?: readonly string[];
   /** The child Batches that exist. */
   readonly batches?: readonly Batch[];
+  readonly waitingBelow?: RunContext["waitingBelow"];
   /** Returns the outputs that the run reports if it ends now. */
-  outputsSoFar(status: Pick<WorkflowRunStatus, "jobs">): { outputs?: Record<string, string> };
-  readonly budget: Budget;
-  /** Milliseconds since the epoch. */
-  readonly now: number;
+  outputsSoFar?(status: Pick<WorkflowRunStatus, "jobs">): { outputs?: Record<string, string> };
 }
+
+export const actionTarget = (context: RunContext): ActionTarget => ({
+  ...context,
+  plan: planIn(context.source),
+  isGraphUnavailable: context.source.kind === "unavailable",
+  runUids: allOwned(context.runs).map(({ metadata }) => metadata.uid),
+  batches: allOwned(context.batches),
+  outputsSoFar: (status) => outputsSoFar(context, status),
+});
 
 /** The result of applying an action. If nothing had to change, the snapshot is the original object. */
 export interface Applied {
@@ -47,7 +46,9 @@ export interface Applied {
 }
 
 /** An action with the gates or jobs that it selects. The statechart judges the same selection that is then applied. */
-export interface ActionRequest extends ApplyContext {
+export interface ActionRequest extends ActionTarget {
+  /** The run's state after the preceding actions. */
+  readonly snapshot: WorkflowRunSnapshot;
   readonly action: WorkflowAction;
   /** Empty if the action has no selector. */
   readonly selector: string;
@@ -65,8 +66,8 @@ export interface ActionRequest extends ApplyContext {
   rerun(): RerunPlan | undefined;
 }
 
-export function requestOf(action: WorkflowAction, context: ApplyContext): ActionRequest {
-  const { run, snapshot, plan } = context;
+export function requestOf(action: WorkflowAction, target: ActionTarget, snapshot: WorkflowRunSnapshot): ActionRequest {
+  const { run, plan } = target;
   const { action: verb, resume, stop, retry } = action.spec;
   const selector = (resume ?? stop ?? retry)?.nodeFieldSelector ?? "";
   const parsed = selector === "" ? undefined : parseNodeFieldSelector(selector);
@@ -74,10 +75,11 @@ export function requestOf(action: WorkflowAction, context: ApplyContext): Action
   const matching = waiting.filter(
     ({ node }) => parsed === undefined || (parsed.ok && matchesNode(parsed.selector, node)),
   );
-  const denials = matching.map((gate) => whyDenied(gate, action, authorsOf(run, context.root)));
+  const denials = matching.map((gate) => whyDenied(gate, action, authorsOf(run, target.root)));
   let planned: RerunPlan | undefined;
   return {
-    ...context,
+    ...target,
+    snapshot,
     action,
     selector,
     parsed,
@@ -88,7 +90,7 @@ export function requestOf(action: WorkflowAction, context: ApplyContext): Action
     supplied: parsed && resume?.outputParameters,
     rerun() {
       if (verb !== "Retry" || plan === undefined || parsed?.ok === false) return undefined;
-      planned ??= planRerun({ ...run, status: workflowRunStatus(snapshot) }, plan, retry, parsed?.selector, context);
+      planned ??= planRerun({ ...run, status: workflowRunStatus(snapshot) }, plan, retry, parsed?.selector, target);
       return planned;
     },
   };

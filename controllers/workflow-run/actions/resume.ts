@@ -1,7 +1,6 @@
 import { step } from "#machines/lib/settle.ts";
 import { type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { gateOutputs } from "#workflows/gate-outputs.ts";
-import { bytesOf } from "../status/budget.ts";
 import { sendToGates } from "./gates.ts";
 import type { ActionRequest, Applied } from "./request.ts";
 
@@ -25,12 +24,11 @@ function describeResume({ value }: WorkflowRunSnapshot, heldBy: string | undefin
   return heldBy === undefined ? "was resumed" : `will continue when WorkflowRun ${heldBy} is also resumed`;
 }
 
-function openGates({ action, snapshot, approvable, supplied, budget, now }: ActionRequest): WorkflowRunSnapshot {
+function openGates({ action, snapshot, approvable, supplied, now }: ActionRequest): WorkflowRunSnapshot {
   const user = action.spec.requester?.username;
   const events = approvable.map((gate) => {
     const result = gateOutputs(gate.node.name, gate.work.outputs, supplied);
     if (!result.ok) throw new Error(`the workflow-action statechart accepted invalid outputs: ${result.message}`);
-    budget.take(bytesOf(result.outputs));
     return { gate, event: { type: "RESUME", outputs: result.outputs, ...(user && { user }), now } as const };
   });
   return sendToGates(snapshot, events);

@@ -15,7 +15,7 @@ export function stop(request: ActionRequest): Applied {
   const type = verb === "Terminate" ? "TERMINATE" : "STOP";
   const who = describeCreator(action) || `WorkflowAction ${action.metadata.name}`;
   const why = `${words[verb]} by ${who}${message ? `: ${message}` : ""}`;
-  const outputs = type === "TERMINATE" && request.outputsSoFar(before.context.status);
+  const outputs = type === "TERMINATE" && request.outputsSoFar?.(before.context.status);
   const { snapshot, changed, taken } = step(workflowRunMachine, before, { type, message: why, ...outputs, now });
   const { name } = request.run.metadata;
   if (changed) return { snapshot, taken, message: `WorkflowRun ${name} is ${words[verb]}` };

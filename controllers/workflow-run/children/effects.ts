@@ -3,8 +3,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { type Run, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import type { New, NewMeta } from "#api/meta.ts";
-import { type KubeObject, keyOf } from "#api/meta.ts";
+import { type KubeObject, keyOf, type New, type NewMeta } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { autoscalingOf } from "#api/runtimes.ts";
 import { boundOf } from "#api/schema.ts";
@@ -14,45 +13,45 @@ import { recordEvent } from "#controllers/status-events.ts";
 import type { Informer } from "#kube/informer.ts";
 import { runLanes } from "#kube/lanes.ts";
 import { orNothing } from "#kube/or-nothing.ts";
+import { passTime } from "#kube/pass-time.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, isForbidden, isNotFound, isOverQuota, StatusError } from "#kube/transport.ts";
-import { newJob } from "#machines/job/machine.ts";
 import { clip } from "#machines/lib/text.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import { childWorkspace } from "#workflows/child-workspace.ts";
-import { memberOf } from "#workflows/values.ts";
 import { groupsAround } from "../concurrency/members.ts";
 import { childKinds } from "../job/child-kinds.ts";
-import { type JobContext, jobContext, runtimeNameOf } from "../job/context.ts";
+import { type JobContext, storedJobContext } from "../job/context.ts";
 import { podOf } from "../job/pod.ts";
-import { type Effect, stepOf } from "../run/advance.ts";
-import type { Seen } from "../run/observed-state.ts";
+import { runtimeNameOf } from "../job/workspace.ts";
+import type { ObservedState } from "../run/context.ts";
+import type { Effect } from "../run/effects.ts";
 import { buildRun } from "../step/build-run.ts";
+import { findStep } from "../step/context.ts";
 import { neverClaimed } from "../step/observe-script.ts";
-import { stepListOf } from "../step/scope.ts";
 import { followUps } from "./follow-ups.ts";
 
-export interface EffectsWiring {
+export interface EffectsOptions {
   /** The TTL that a job's workspace gets when the job ends, in seconds. */
   readonly workspaceTtlSeconds: number;
   /** Stores the snapshot of a run's templates. */
   readonly freeze: (run: WorkflowRun, name: string) => Promise<void>;
   /** Called when the API server permanently rejects a child of the run. */
   readonly onRefused: (run: WorkflowRun, childName: string, message: string) => void;
-  /** Returns the UIDs of the actions that are waiting for a pass over the run, according to the cache. */
+  /** Returns the UIDs of the actions that are waiting for a reconcile of the run, according to the cache. */
   readonly waitingActions: (run: WorkflowRun) => readonly string[];
-  /** Requests another pass for a change that no watch reports. */
+  /** Requests another reconcile for a change that no watch reports. */
   readonly again: (run: WorkflowRun) => void;
 }
 
 /** The API requests that follow from a stored status. All of them are idempotent. */
 export interface Effects {
-  /** Performs one effect of a pass. @throws if the effect cannot be performed now. A rejection is not an error. */
-  perform(effect: Effect, seen: Seen): Promise<void>;
+  /** Performs one effect of a reconcile. @throws if the effect cannot be performed now. A rejection is not an error. */
+  perform(effect: Effect, observed: ObservedState): Promise<void>;
   /** Performs the follow-ups for any status, including a status that was stored before a crash. See follow-ups.ts. */
-  follow(seen: Seen, status: WorkflowRunStatus): Promise<void>;
-  /** The WorkflowRun with the status that this pass has stored. */
-  stored(seen: Seen): WorkflowRun;
+  follow(observed: ObservedState, status: WorkflowRunStatus): Promise<void>;
+  /** The WorkflowRun with the status that this reconcile has stored. */
+  stored(observed: ObservedState): WorkflowRun;
 }
 
 /**
@@ -66,61 +65,61 @@ export const effectsAtOnce = 8;
 export function createEffects(
   { client, clock, recorder }: ControllerDeps,
   informers: Informers,
-  wiring: EffectsWiring,
+  options: EffectsOptions,
 ): Effects {
   const runClient = client.of(runs);
   const workspaceClient = client.of(persistentWorkspaces);
 
   return { perform, follow, stored };
 
-  async function perform(effect: Effect, seen: Seen): Promise<void> {
-    const { namespace } = seen.run.metadata;
+  async function perform(effect: Effect, observed: ObservedState): Promise<void> {
+    const { namespace } = observed.run.metadata;
     switch (effect.type) {
       case "createSnapshot":
-        return wiring.freeze(seen.run, effect.name);
+        return options.freeze(observed.run, effect.name);
       case "createWorkspace": {
-        const context = contextOf({ ...seen, run: stored(seen) }, effect.job);
+        const context = contextOf(observed, effect.job);
         if (context === undefined) return;
         const { attempt, collision } = effect;
         const runtime = runtimeNameOf(context);
         if (!runtime.ok) return;
         const job = { id: effect.job, runsOn: runtime.value };
         const planned = podOf(context, runtime.value);
-        const input = { owner: seen.run, job, jobAttempt: attempt, collision };
+        const input = { owner: observed.run, job, jobAttempt: attempt, collision };
         const workspace = childWorkspace({ ...input, pod: planned.ok ? planned.pod : undefined });
         // The Runtime has changed since the job was checked.
-        if (!planned.ok) return refuse(seen, workspace, planned.message);
-        if (await create(seen, workspace, workspaceClient, informers.workspaces)) return;
-        // A child Run must never refer to another owner's workspace, so the remaining effects wait for the next pass.
+        if (!planned.ok) return refuse(observed, workspace, planned.message);
+        if (await create(observed, workspace, workspaceClient, informers.workspaces)) return;
+        // A child Run must never refer to another owner's workspace, so the remaining effects wait for the next reconcile.
         const taken = await orNothing(workspaceClient.get({ namespace, name: workspace.metadata.name }));
-        if (taken !== undefined && !isChildOf(taken, seen.run)) {
+        if (taken !== undefined && !isChildOf(taken, observed.run)) {
           throw new Error(`a PersistentWorkspace named ${workspace.metadata.name} has a different owner`);
         }
         return;
       }
       case "createRun": {
-        const run = plannedRun(seen, effect);
-        if (run !== undefined) await create(seen, run, runClient, informers.runs);
+        const context = contextOf(observed, effect.job);
+        const step = context && findStep(context, effect.step, effect.parent);
+        const built = step && buildRun(step);
+        if (built?.ok) await create(observed, built.run, runClient, informers.runs);
         return;
       }
       case "createChild": {
-        const run = stored(seen);
-        const context = contextOf({ ...seen, run }, effect.job);
-        const job = memberOf(run.status?.jobs, effect.job) ?? newJob();
+        const context = contextOf(observed, effect.job);
         const kind = context && childKinds[context.job.work.kind];
         if (context === undefined || kind === undefined) return;
-        const built = kind.build(context, context.job.work, job);
-        if (built.ok) await create(seen, built.child, client.of(kind.resource), kind.informer(informers));
+        const built = kind.build(context, context.job.work, context.jobStatus);
+        if (built.ok) await create(observed, built.child, client.of(kind.resource), kind.informer(informers));
         return;
       }
       case "deleteRun": {
         const run = await orNothing(runClient.get({ namespace, name: effect.runName }));
-        if (run !== undefined && isChildOf(run, seen.run) && neverClaimed(run)) await deleteUnclaimed(run);
+        if (run !== undefined && isChildOf(run, observed.run) && neverClaimed(run)) await deleteUnclaimed(run);
         return;
       }
       case "cancelRun": {
         const run = await orNothing(runClient.get({ namespace, name: effect.runName }));
-        if (run !== undefined && isChildOf(run, seen.run)) await cancel(run, seen);
+        if (run !== undefined && isChildOf(run, observed.run)) await cancel(run, observed);
         return;
       }
       default:
@@ -128,60 +127,52 @@ export function createEffects(
     }
   }
 
-  function stored({ run }: Seen): WorkflowRun {
+  function stored({ run }: ObservedState): WorkflowRun {
     return informers.workflowRuns.get(keyOf(run)) ?? run;
   }
 
-  /** Builds the Run of a step, as named by the status that was just stored. */
-  function plannedRun(seen: Seen, effect: { job: string; step: string; parent?: string }): New<Run> | undefined {
-    const run = stored(seen);
-    const context = contextOf({ ...seen, run }, effect.job);
-    const job = memberOf(run.status?.jobs, effect.job);
-    const found = context && job && stepListOf(context, job, effect);
-    const step = stepOf(job, effect);
-    if (context === undefined || job === undefined || found === undefined || step === undefined) return undefined;
-    const built = buildRun(context, job, found.stepList, found.plan, step.collision ?? 0);
-    return built.ok ? built.run : undefined;
-  }
-
-  function contextOf(seen: Seen, id: string): JobContext | undefined {
-    if (seen.source.kind !== "plan" || !seen.source.compiled.ok) return undefined;
-    return jobContext(seen, seen.source.compiled.plan, id, clock.now());
+  /** Children are built from the status that was just stored. */
+  function contextOf(observed: ObservedState, id: string): JobContext | undefined {
+    return storedJobContext({ ...observed, run: stored(observed), ...passTime(clock.now()) }, id);
   }
 
   /**
-   * Creates a child. Returns false if an object with that name exists, which the next pass examines. A rejection is recorded for
-   * that pass.
+   * Creates a child. Returns false if an object with that name exists, which the next reconcile examines. A rejection is recorded for
+   * that reconcile.
    */
   async function create<T extends KubeObject>(
-    seen: Seen,
+    observed: ObservedState,
     object: New<NoInfer<T>>,
     live: ResourceClient<T>,
     informer: Informer<T>,
   ): Promise<boolean> {
     try {
-      informer.noteWrite(await live.create(withGroups(object, stored(seen))));
+      informer.noteWrite(await live.create(withGroups(object, stored(observed))));
     } catch (error) {
       if (isAlreadyExists(error)) {
-        // Another owner's object does not trigger a pass.
-        wiring.again(seen.run);
+        // Another owner's object does not trigger a reconcile.
+        options.again(observed.run);
         return false;
       }
       if (!(error instanceof StatusError)) throw error;
       if (isOverQuota(error)) {
-        // No watch reports when quota is freed, so repeat the pass and tell the user why the run is waiting.
+        // No watch reports when quota is freed, so repeat the reconcile and tell the user why the run is waiting.
         const message = `${object.metadata.name} cannot be created yet: ${error.message}`;
-        recordEvent(recorder, workflowRuns, seen.run, { type: "Warning", reason: "ChildRefused", message });
+        recordEvent(recorder, workflowRuns, observed.run, { type: "Warning", reason: "ChildRefused", message });
       }
       if (!isRefusal(error)) throw error;
-      refuse(seen, object, error.message);
+      refuse(observed, object, error.message);
     }
     return true;
   }
 
-  function refuse({ run }: Seen, child: { readonly metadata: { readonly name: string } }, message: string): void {
-    wiring.onRefused(run, child.metadata.name, message);
-    wiring.again(run);
+  function refuse(
+    { run }: ObservedState,
+    child: { readonly metadata: { readonly name: string } },
+    message: string,
+  ): void {
+    options.onRefused(run, child.metadata.name, message);
+    options.again(run);
   }
 
   async function deleteUnclaimed(run: Run): Promise<void> {
@@ -195,9 +186,9 @@ export function createEffects(
     }
   }
 
-  async function cancel(run: Run, seen: Seen): Promise<void> {
+  async function cancel(run: Run, observed: ObservedState): Promise<void> {
     if (run.spec.termination !== undefined) return;
-    const why = stored(seen).status?.message ?? `WorkflowRun ${seen.run.metadata.name} no longer needs it`;
+    const why = stored(observed).status?.message ?? `WorkflowRun ${observed.run.metadata.name} no longer needs it`;
     const message = clip(why, maxTerminationMessage);
     const patch = { metadata: { uid: run.metadata.uid }, spec: { termination: { mode: "Immediate", message } } };
     try {
@@ -206,7 +197,7 @@ export function createEffects(
       // Nothing can end until this Run does, so tell the user why.
       if (isForbidden(error)) {
         const message = `could not cancel Run ${run.metadata.name}: ${error.message}`;
-        recordEvent(recorder, workflowRuns, seen.run, { type: "Warning", reason: "ChildRefused", message });
+        recordEvent(recorder, workflowRuns, observed.run, { type: "Warning", reason: "ChildRefused", message });
       }
       throw error;
     }
@@ -226,21 +217,21 @@ export function createEffects(
     if (informers.runs.byIndex("filledWorkspace", keyOf({ metadata })).length > 0) return 0;
     const runtime = informers.runtimes.get(`${metadata.namespace}/${spec.runtime}`);
     const idleMs = (runtime && autoscalingOf(runtime.spec)?.idleTimeoutMs) ?? Number.POSITIVE_INFINITY;
-    return Math.min(wiring.workspaceTtlSeconds, Math.floor(idleMs / 1000));
+    return Math.min(options.workspaceTtlSeconds, Math.floor(idleMs / 1000));
   }
 
-  async function follow(seen: Seen, status: WorkflowRunStatus): Promise<void> {
-    const { abandoned, unneeded } = followUps(seen, status);
-    const known = wiring.waitingActions(seen.run);
-    // An action should not wait until hundreds of workspaces have their TTL. The pass that handles the action continues with
+  async function follow(observed: ObservedState, status: WorkflowRunStatus): Promise<void> {
+    const { abandoned, unneeded } = followUps(observed, status);
+    const known = options.waitingActions(observed.run);
+    // An action should not wait until hundreds of workspaces have their TTL. The reconcile that handles the action continues with
     // them.
-    const isAsked = () => wiring.waitingActions(seen.run).some((uid) => !known.includes(uid));
+    const hasNewAction = () => options.waitingActions(observed.run).some((uid) => !known.includes(uid));
     const tasks = [
-      ...abandoned.map((run) => ({ name: run.metadata.name, do: () => cancel(run, seen) })),
+      ...abandoned.map((run) => ({ name: run.metadata.name, do: () => cancel(run, observed) })),
       ...unneeded.map((workspace) => ({
         name: workspace.metadata.name,
         do: async () => {
-          if (isAsked()) return;
+          if (hasNewAction()) return;
           if (isDedicated(workspace)) return deleteWorkspace(workspace);
           const spec = { ttlSecondsAfterUnused: ttlSecondsOf(workspace) };
           const patch = { metadata: { uid: workspace.metadata.uid }, spec };

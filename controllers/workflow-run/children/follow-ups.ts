@@ -5,7 +5,7 @@ import { labels } from "#api/labels.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { isActive } from "#machines/work/derive.ts";
-import type { Seen } from "../run/observed-state.ts";
+import { allOwned, type ObservedState } from "../run/context.ts";
 
 /** The actions that a stored status implies for objects that no longer belong to a step or job. */
 export interface FollowUps {
@@ -18,7 +18,7 @@ export interface FollowUps {
 }
 
 /** Whether the Run may still be running and has not been asked to terminate. */
-export const isUnasked = ({ spec, status, metadata }: Run): boolean =>
+export const needsTermination = ({ spec, status, metadata }: Run): boolean =>
   !isTerminal(status?.phase) && metadata.deletionTimestamp === undefined && spec.termination === undefined;
 
 /** Whether the workspace has no TTL, and would be kept forever. */
@@ -26,7 +26,7 @@ export const lacksTtl = ({ spec, metadata }: PersistentWorkspace): boolean =>
   spec.ttlSecondsAfterUnused === undefined && metadata.deletionTimestamp === undefined;
 
 /** Determines which objects a WorkflowRun no longer needs, given the status that was just stored. */
-export function followUps(seen: Seen, status: WorkflowRunStatus): FollowUps {
+export function followUps(observed: ObservedState, status: WorkflowRunStatus): FollowUps {
   const wanted = new Set<string>();
   for (const job of Object.values(status.jobs ?? {})) {
     if (hasEnded(job.phase)) continue;
@@ -34,21 +34,12 @@ export function followUps(seen: Seen, status: WorkflowRunStatus): FollowUps {
       if (isActive(step) && step.runName !== undefined) wanted.add(step.runName);
     }
   }
-  const abandoned: Run[] = [];
-  for (const found of seen.runs.values()) {
-    if (found.kind !== "owned") continue;
-    const { object } = found;
-    if (isUnasked(object) && !wanted.has(object.metadata.name)) abandoned.push(object);
-  }
-  const unneeded: PersistentWorkspace[] = [];
-  for (const found of seen.workspaces.values()) {
-    if (found.kind !== "owned") continue;
-    const { object } = found;
-    const { [labels.job]: id = "", [labels.attempt]: attempt } = object.metadata.labels ?? {};
+  const abandoned = allOwned(observed.runs).filter((run) => needsTermination(run) && !wanted.has(run.metadata.name));
+  const unneeded = allOwned(observed.workspaces).filter((workspace) => {
+    const { [labels.job]: id = "", [labels.attempt]: attempt = 1 } = workspace.metadata.labels ?? {};
     const job = status.jobs?.[id];
-    const isEarlier = Number(attempt ?? 1) < (job?.attempt ?? 1);
-    const isOver = job === undefined ? hasEnded(status.phase) : hasEnded(job.phase) || isEarlier;
-    if (isOver && lacksTtl(object)) unneeded.push(object);
-  }
+    const hasFinished = job ? hasEnded(job.phase) || Number(attempt) < (job.attempt ?? 1) : hasEnded(status.phase);
+    return hasFinished && lacksTtl(workspace);
+  });
   return { abandoned, unneeded };
 }

@@ -1,6 +1,6 @@
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { workspaceNameOf } from "../job/context.ts";
+import { workspaceNameOf } from "../job/workspace.ts";
 
 /** Returns the names of the unfinished Runs in the stored status. */
 export function namedRuns(run: WorkflowRun): string[] {
@@ -15,7 +15,7 @@ export function namedRuns(run: WorkflowRun): string[] {
 export function namedWorkspaces(run: WorkflowRun): string[] {
   return jobsOf(run).flatMap(([id, job]) => {
     const needs = job.steps !== undefined && ["Queued", "Running", "Suspended", "Stopping"].includes(job.phase);
-    return needs ? [workspaceNameOf({ seen: { run }, job: { id } }, job)] : [];
+    return needs ? [workspaceNameOf(run, id, job)] : [];
   });
 }
 

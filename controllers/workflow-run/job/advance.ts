@@ -1,6 +1,10 @@
+/** Sends the events of one job to the statechart for its kind. */
+
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import type { StopRequest } from "#machines/job/cancel.ts";
 import { type JobEffect, type JobEvent, jobMachine, jobStatus, restoreJob } from "#machines/job/machine.ts";
 import type { JoinGroup } from "#machines/job/start.ts";
+import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "#machines/job-matrix/machine.ts";
 import {
   type JobWorkflowEffect,
   jobWorkflowMachine,
@@ -8,49 +12,62 @@ import {
   restoreJobWorkflow,
 } from "#machines/job-workflow/machine.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
-import { settle } from "#machines/lib/settle.ts";
+import { settle, settleWith } from "#machines/lib/settle.ts";
 import { isActive } from "#machines/work/derive.ts";
-import { advanceSteps } from "../step/advance-steps.ts";
-import type { NestedStepEffect } from "../step/context.ts";
+import { advanceSteps, type NestedStepEffect } from "../step/advance.ts";
 import { childKinds } from "./child-kinds.ts";
 import type { JobContext } from "./context.ts";
 import { jobWorkflowObservers } from "./observe-call.ts";
-import type { JobPassContext } from "./observe-start.ts";
-import { jobObservers, stepsSeen } from "./observe-steps.ts";
+import { jobMatrixObservers } from "./observe-matrix.ts";
+import { jobObservers } from "./observe-steps.ts";
 
 export type AnyJobEffect = JobEffect | JobWorkflowEffect | NestedStepEffect;
 
-/** Runs one pass over a job, using the statechart for its kind. Returns the same object if the job has not changed. */
-export function reconcileJob(
-  context: JobContext,
-  old: JobStatus,
-  passContext: JobPassContext,
-  add: (effect: AnyJobEffect | JoinGroup) => void,
-): JobStatus {
-  const kind = childKinds[context.job.work.kind];
-  if (kind !== undefined) {
-    const settled = settle({
-      machine: jobWorkflowMachine,
-      snapshot: restoreJobWorkflow(old),
-      observe: (snapshot) =>
-        nextEvent(jobWorkflowMachine, snapshot, jobWorkflowObservers, { ...passContext, context, kind }),
-    });
-    settled.effects.forEach(add);
-    return settled.changed ? jobWorkflowStatus(settled.snapshot) : old;
-  }
-  const settled = settle({
+interface JobUpdate<Effect = AnyJobEffect | JoinGroup> {
+  /** The same object as before if the job has not changed. */
+  readonly status: JobStatus;
+  readonly effects: readonly Effect[];
+}
+
+/** Advances a job without a matrix, or a matrix instance. */
+export function advanceJob(context: JobContext): JobUpdate {
+  if (childKinds[context.job.work.kind] === undefined) return advanceJobWithSteps(context);
+  const { changed, snapshot, effects } = settleWith(
+    jobWorkflowMachine,
+    restoreJobWorkflow(context.jobStatus),
+    jobWorkflowObservers,
+    context,
+  );
+  return { status: changed ? jobWorkflowStatus(snapshot) : context.jobStatus, effects };
+}
+
+/** Advances a matrix job, but not its instances. Its effects are requests to the instances. */
+export function advanceMatrixJob(context: JobContext): JobUpdate<{ readonly request: StopRequest }> {
+  const { changed, snapshot, effects } = settleWith(
+    jobMatrixMachine,
+    restoreJobMatrix(context.jobStatus),
+    jobMatrixObservers,
+    context,
+  );
+  return { status: changed ? jobMatrixStatus(snapshot) : context.jobStatus, effects };
+}
+
+/** The steps advance as far as they can before the job's statechart gets any other event. */
+function advanceJobWithSteps(initial: JobContext): JobUpdate {
+  const stepEffects: NestedStepEffect[] = [];
+  const stored = restoreJob(initial.jobStatus);
+  const { changed, snapshot, effects } = settle({
     machine: jobMachine,
-    snapshot: restoreJob(old),
-    observe: (snapshot): JobEvent | undefined => {
-      const status = jobStatus(snapshot);
-      if (isActive(status)) {
-        const { steps, artifacts, effects } = advanceSteps(context, status, passContext);
-        effects.forEach(add);
-        if (steps !== undefined) return { type: "STEPS", steps, artifacts };
+    snapshot: stored,
+    observe(current): JobEvent | undefined {
+      const context = current === stored ? initial : { ...initial, jobStatus: jobStatus(current) };
+      if (isActive(context.jobStatus)) {
+        const update = advanceSteps(context);
+        stepEffects.push(...update.effects);
+        if (update.steps !== undefined) return { type: "STEPS", steps: update.steps, artifacts: update.artifacts };
       }
-      return nextEvent(jobMachine, snapshot, jobObservers, stepsSeen({ ...passContext, context }, status));
+      return nextEvent(jobMachine, current, jobObservers, context);
     },
   });
-  settled.effects.forEach(add);
-  return settled.changed ? jobStatus(settled.snapshot) : old;
+  return { status: changed ? jobStatus(snapshot) : initial.jobStatus, effects: [...stepEffects, ...effects] };
 }

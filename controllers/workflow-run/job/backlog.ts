@@ -10,7 +10,7 @@ import { maxBacklog } from "#machines/job/setup.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { parseTime } from "#util/time.ts";
 import type { Work } from "#util/work.ts";
-import type { Seen } from "../run/observed-state.ts";
+import { ifOwned, type ObservedState, type RunContext } from "../run/context.ts";
 
 /** A step counts as executing after this time. Shorter steps are limited by the API server, and not by slots. */
 export const executingAfterMs = 500;
@@ -28,41 +28,40 @@ export function currentRunName({ steps }: Pick<JobStatus | StepStatus, "steps">)
   return step && (step.runName ?? currentRunName(step));
 }
 
-export function* backlogOf(seen: Seen, jobs: readonly JobStatus[], pass: PassTime): Work<Backlog> {
+export function* backlogOf(context: RunContext, jobs: readonly JobStatus[]): Work<Backlog> {
   const active = jobs.filter(isActive);
   // Fewer jobs cannot fill the backlog, so their steps set no timer.
-  const time = active.length < maxBacklog ? passTime(pass.now) : pass;
+  const time = active.length < maxBacklog ? passTime(context.now) : context;
   let inTransit = 0;
   const waiting: Run[] = [];
   for (const job of active) {
     const name = currentRunName(job);
     if (name === undefined) continue;
     yield;
-    const found = seen.runs.get(name);
-    if (found?.kind !== "owned" || isInTransit(seen, found.object, time)) inTransit++;
+    const found = context.runs.get(name);
+    if (found?.kind !== "owned" || isInTransit(context, found.object, time)) inTransit++;
     else if (found.object.status?.reason === "InsufficientCapacity") waiting.push(found.object);
   }
   const waitingForSlot = new Map<string, number>();
   for (const [runtime, runs] of Map.groupBy(waiting, ({ spec }) => spec.runtime)) {
-    const fullPods = new Set(runs.map((run) => workspaceStatusOf(seen, run)?.boundPod));
-    if (fullPods.size >= (seen.runtimeOf(runtime)?.status?.readyReplicas ?? 0))
+    const fullPods = new Set(runs.map((run) => workspaceStatusOf(context, run)?.boundPod));
+    if (fullPods.size >= (context.runtimeOf(runtime)?.status?.readyReplicas ?? 0))
       waitingForSlot.set(runtime, runs.length);
   }
   return { inTransit, waitingForSlot };
 }
 
-function isInTransit(seen: Seen, run: Run, { now, hasPassed }: PassTime): boolean {
+function isInTransit(context: RunContext, run: Run, { now, hasPassed }: PassTime): boolean {
   const { phase = "Pending", reason, startTime } = run.status ?? {};
   const start = parseTime(startTime) ?? 0;
   // The start time comes from the clock of another node, which may be ahead.
   if (phase === "Running") return start - now < executingAfterMs && !hasPassed(start + executingAfterMs);
   if (phase !== "Pending" || reason === undefined) return true;
   // A workspace that is waiting for Pods must not hold back other jobs, because autoscaling counts the workspaces.
-  const workspace = workspaceStatusOf(seen, run);
+  const workspace = workspaceStatusOf(context, run);
   return reason === "WorkspaceNotBound" && (workspace?.phase === "Bound" || workspace?.reason === undefined);
 }
 
-function workspaceStatusOf({ workspaces }: Seen, { spec }: Run) {
-  const found = workspaces.get(spec.workspace?.name ?? "");
-  return found?.kind === "owned" ? found.object.status : undefined;
+function workspaceStatusOf({ workspaces }: ObservedState, { spec }: Run) {
+  return ifOwned(workspaces.get(spec.workspace?.name ?? ""))?.status;
 }

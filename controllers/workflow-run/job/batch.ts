@@ -16,13 +16,13 @@ import type { BatchWork } from "#workflows/plan.ts";
 import { runtimeName } from "#workflows/runtime-name.ts";
 import { compileScript } from "#workflows/script/compile-script.ts";
 import { languageOf, runtimeLanguage } from "#workflows/script/language.ts";
-import { envOf, headOf, type JobContext } from "./context.ts";
-import type { BuiltChild, ChildKind, ChildResult, NotBuilt } from "./observe-call.ts";
+import type { BuiltChild, ChildKind, ChildResult, NotBuilt } from "./child-kind.ts";
+import { envOf, type JobContext, jobValuesOf } from "./context.ts";
 
 export const batchChild: ChildKind<Batch> = {
   resource: batches,
   informer: (informers) => informers.batches,
-  find: (seen, name) => seen.batches?.get(name),
+  find: (context, name) => context.batches?.get(name),
   nameField: (batchName) => ({ batchName }),
   build: buildBatch,
   result: endOfBatch,
@@ -30,11 +30,11 @@ export const batchChild: ChildKind<Batch> = {
 
 function itemsOf(context: JobContext, { items, itemsFrom }: BatchWork): { ok: true; items?: Items } | NotBuilt {
   if (itemsFrom !== undefined) {
-    const found = resolveReference(itemsFrom, "batch.itemsFrom", context.jobs, headOf(context));
+    const found = resolveReference(itemsFrom, "batch.itemsFrom", context.jobs, jobValuesOf(context));
     return "ok" in found ? found : { ok: true, ...(found[0] && { items: { artifact: found[0].ref } }) };
   }
   if (items === undefined) return { ok: true };
-  const text = evaluateTemplate(items, headOf(context));
+  const text = evaluateTemplate(items, jobValuesOf(context));
   if (!text.ok) return { ok: false, message: `batch.items: ${text.message}` };
   const list = listOfText(text.value);
   if ("problem" in list) return { ok: false, message: `batch.items ${list.problem}` };
@@ -49,7 +49,7 @@ function buildBatch(
   work: BatchWork,
   { attempt = 1, batchName = "" }: JobFields,
 ): BuiltChild<Batch> {
-  const values = headOf(context);
+  const values = jobValuesOf(context);
   const runtime = runtimeName(work.runsOn, values);
   if (!runtime.ok) return { ok: false, message: `runs-on: ${runtime.message}` };
   const list = itemsOf(context, work);
@@ -58,7 +58,7 @@ function buildBatch(
   const env = envOf(context);
   const environment = env.ok ? scriptVariables({ text: "", variables: [] }, values, env.env) : env;
   if (!environment.ok) return environment;
-  const found = context.seen.runtimeOf(runtime.value);
+  const found = context.runtimeOf(runtime.value);
   const language = languageOf(work.run, found && runtimeLanguage(found.spec));
   if (language === undefined) {
     return { ok: false, message: `Runtime ${runtime.value} does not exist`, waitsForRuntime: true };
@@ -66,7 +66,7 @@ function buildBatch(
   const shell = work.pipefail && language === "bash" ? language : undefined;
   const compiled = compileScript({ text: work.run, expressions: [] }, language, "batch.run", { shell });
   if (!compiled.ok) return { ok: false, message: formatErrors(compiled.errors) };
-  const owner = context.seen.run;
+  const owner = context.run;
   const belonging = { owner, job: context.job.id, jobAttempt: attempt, runtime: runtime.value };
   const batch = {
     metadata: { ...childMeta(batchName, "workflow-job", belonging), annotations: shareAnnotations(owner) },

@@ -6,19 +6,19 @@ import { errorMessage } from "#util/error-message.ts";
 import { type ChildWorkflowRunInput, childWorkflowRun } from "#workflows/child-workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { callOf, type WorkflowWork } from "#workflows/plan.ts";
-import { headOf, type JobContext } from "./context.ts";
-import type { ChildKind } from "./observe-call.ts";
+import type { ChildKind } from "./child-kind.ts";
+import { type JobContext, jobValuesOf } from "./context.ts";
 
 /** The child of a job with `uses`. */
 export const workflowRunChild: ChildKind<WorkflowRun> = {
   resource: workflowRuns,
   informer: (informers) => informers.workflowRuns,
-  find: (seen, name) => seen.children.get(name),
+  find: (context, name) => context.children.get(name),
   nameField: (workflowRunName) => ({ workflowRunName }),
   build(context, { workflow }: WorkflowWork, { attempt = 1, collision = 0 }) {
     const given = inputsOf(context);
     if (!given.ok) return given;
-    const identity = { owner: context.seen.run, job: context.job.id, jobAttempt: attempt, collision };
+    const identity = { owner: context.run, job: context.job.id, jobAttempt: attempt, collision };
     return { ok: true, child: childWorkflowRun({ ...identity, workflow, inputs: given.inputs, caller: given.caller }) };
   },
   result({ status }, _, isStopping) {
@@ -38,13 +38,13 @@ type Given =
 function inputsOf(context: JobContext): Given {
   const { dialect } = context.values;
   try {
-    if (dialect !== undefined) return { ok: true, ...dialect.callArguments(context.job, headOf(context)) };
+    if (dialect !== undefined) return { ok: true, ...dialect.callArguments(context.job, jobValuesOf(context)) };
   } catch (error) {
     return { ok: false, message: `with: ${errorMessage(error)}` };
   }
   const inputs: [string, string][] = [];
   for (const [name, template] of callOf(context.job)?.with ?? []) {
-    const result = evaluateTemplate(template, headOf(context));
+    const result = evaluateTemplate(template, jobValuesOf(context));
     if (!result.ok) return { ok: false, message: `with "${name}": ${result.message}` };
     inputs.push([name, result.value]);
   }

@@ -1,76 +1,55 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { requestOnceReady, type StopRequest } from "#machines/job/cancel.ts";
-import { jobMatrixMachine, restoreJobMatrix } from "#machines/job-matrix/machine.ts";
+import { requestOnceReady } from "#machines/job/cancel.ts";
+import type { jobMatrixMachine } from "#machines/job-matrix/machine.ts";
 import type { Observers } from "#machines/lib/observe.ts";
-import { nextEvent } from "#machines/lib/observe.ts";
-import { settle } from "#machines/lib/settle.ts";
 import { sumOfJobs } from "#machines/work/derive.ts";
 import { instancesOf } from "#workflows/matrix.ts";
-import type { StrategyPlan } from "#workflows/plan.ts";
 import { stepCount, stepLimitError } from "#workflows/run-size.ts";
 import { limitsOf, memberOf } from "#workflows/values.ts";
-import { bytesOf, jobBytes, stepBytes } from "../status/budget.ts";
-import { once } from "../step/scope.ts";
-import { headOf } from "./context.ts";
+import { bytesOf, jobBytes, outputsFit, stepBytes } from "../status/budget.ts";
+import { budgetOf, type JobContext, jobValuesOf } from "./context.ts";
 import { instancesIn, stillFormer } from "./instances.ts";
-import {
-  type JobSeen,
-  needsObservers,
-  observeIf,
-  observeStartError,
-  type StartError,
-  whyLeftOut,
-} from "./observe-start.ts";
+import { needsObservers, observeIf, observeStartError, type StartError, whyLeftOut } from "./observe-start.ts";
+import { cancelFacts } from "./observe-stop.ts";
 
-export interface MatrixSeen extends Pick<JobSeen, "context" | "ending" | "budget"> {
-  readonly matrix: () => ReturnType<typeof instancesOf>;
+/** Evaluates the matrix of a job. */
+export function matrixOf(context: JobContext): ReturnType<typeof instancesOf> {
+  const { id, strategy } = context.job;
+  if (strategy === undefined) throw new RangeError(`job ${id} has no matrix`);
+  return instancesOf(id, strategy.matrix, jobValuesOf(context));
 }
 
-export function matrixSeen(seen: Omit<MatrixSeen, "matrix">, { matrix }: StrategyPlan): MatrixSeen {
-  return { ...seen, matrix: once(() => instancesOf(seen.context.job.id, matrix, headOf(seen.context))) };
-}
-
-export const jobMatrixObservers: Observers<typeof jobMatrixMachine, MatrixSeen> = {
+export const jobMatrixObservers: Observers<typeof jobMatrixMachine, JobContext> = {
   ...needsObservers,
-  IF_EVALUATED: (seen) => observeIf(seen.context, () => whyAllLeftOut(seen)),
-  CANNOT_START: (seen) => observeStartError(seen.context, () => matrixError(seen)),
-  MATRIX_RESOLVED({ matrix, context: { now } }, { former }) {
-    const known = matrix();
+  IF_EVALUATED: (context) => observeIf(context, () => whyAllLeftOut(context)),
+  CANNOT_START: (context) => observeStartError(context, () => matrixError(context)),
+  MATRIX_RESOLVED(context, { former }) {
+    const { now } = context;
+    const known = matrixOf(context);
     if (!known.ok) return undefined;
     return { instances: known.instances.length, ...(former && { former: stillFormer(former, known.instances) }), now };
   },
-  INSTANCES_SEEN({ context, ending, budget }, status) {
-    const { job, jobs, values, seen, now } = context;
+  INSTANCES_SEEN(context, status) {
+    const { job, jobs, values, now } = context;
     const instances = instancesIn(jobs, job.id, status.instances ?? 0);
     // The instances are listed only after the transition that determines their number.
     if (instances.length === 0) return undefined;
     const all = instances.map(([, instance]) => instance);
     const outputs = sumOfJobs(all) === "Open" ? undefined : mergedOutputs(all);
-    const request = requestOnceReady(ending);
+    const request = requestOnceReady(cancelFacts(context));
     return {
       instances,
-      failFast: limitsOf(job, values, headOf(context)).failFast,
-      runAttempt: seen.run.status?.attempt,
-      ...(outputs && budget.takeOutputs(outputs) && { outputs }),
+      failFast: limitsOf(job, values, jobValuesOf(context)).failFast,
+      runAttempt: context.run.status?.attempt,
+      ...(outputs && outputsFit(budgetOf(context), outputs) && { outputs }),
       ...(request && { ending: { reason: request.reason, message: request.message } }),
       now,
     };
   },
 };
 
-/** Sends a matrix job's events to its statechart. */
-export const settleMatrix = (seen: MatrixSeen) =>
-  settle({
-    machine: jobMatrixMachine,
-    snapshot: restoreJobMatrix(memberOf(seen.context.jobs, seen.context.job.id)),
-    observe: (snapshot) => nextEvent(jobMatrixMachine, snapshot, jobMatrixObservers, seen),
-  });
-
-/** Returns the request that the statechart of a matrix job sends to its unfinished instances. */
-export const requestToInstances = (seen: MatrixSeen): StopRequest | undefined => settleMatrix(seen).effects[0]?.request;
-
-function whyAllLeftOut({ context, matrix }: MatrixSeen): string | undefined {
-  const known = matrix();
+function whyAllLeftOut(context: JobContext): string | undefined {
+  const known = matrixOf(context);
   if (!known.ok) return undefined;
   const total = known.instances.length;
   const leftOut = known.instances.map(({ index, values }) =>
@@ -79,9 +58,9 @@ function whyAllLeftOut({ context, matrix }: MatrixSeen): string | undefined {
   return leftOut.includes(undefined) ? undefined : leftOut[0];
 }
 
-function matrixError({ context, matrix, budget }: MatrixSeen): StartError | undefined {
+function matrixError(context: JobContext): StartError | undefined {
   const { job, jobs, plan } = context;
-  const known = matrix();
+  const known = matrixOf(context);
   if (!known.ok) {
     return {
       reason: "ExpressionFailed",
@@ -93,9 +72,9 @@ function matrixError({ context, matrix, budget }: MatrixSeen): StartError | unde
     id === job.id ? instances.length : memberOf(jobs, id)?.instances,
   );
   if (tooMany !== undefined) return { reason: "StatusTooLarge", message: tooMany.message };
-  // Reserve space for all instances at once, because a matrix is useless if some instances cannot be listed.
+  // Check the space for all instances at once, because a matrix is useless if some instances cannot be listed.
   const values = instances.reduce((sum, each) => sum + bytesOf(each.values), 0);
-  if (budget.take(values + instances.length * (jobBytes + stepBytes * stepCount(job)))) return undefined;
+  if (context.runBudget.fits(values + instances.length * (jobBytes + stepBytes * stepCount(job)))) return undefined;
   const message = `${instances.length} instances with ${stepCount(job)} steps each would exceed the size limit of the WorkflowRun's status`;
   return { reason: "StatusTooLarge", message };
 }

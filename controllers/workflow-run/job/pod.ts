@@ -2,13 +2,13 @@
 
 import type { WorkspacePod } from "#api/kinds/persistent-workspace.ts";
 import { podPorts } from "#api/pod-layout.ts";
-import { newJob } from "#machines/job/machine.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { memberOf } from "#workflows/values.ts";
+import { stepContext } from "../step/context.ts";
 import type { JobService } from "../step/runner.ts";
 import { stepRunners } from "../step/runners.ts";
-import { jobStepList } from "../step/scope.ts";
-import { containerOf, isIsolatedOn, type JobContext } from "./context.ts";
+import { jobScope } from "../step/scope.ts";
+import type { JobContext } from "./context.ts";
+import { containerOf, isIsolatedOn } from "./workspace.ts";
 
 export type JobPod =
   /** `pod` is undefined for a job on a shared Pod. */
@@ -17,13 +17,12 @@ export type JobPod =
 /** On a local cluster, an isolated job starts its services in the same way as any other job. */
 export function podOf(context: JobContext, runtime: string): JobPod {
   if (!isIsolatedOn(context, runtime)) return { ok: true };
-  if (!context.seen.hasContainers) return { ok: true, pod: {} };
+  if (!context.hasContainers) return { ok: true, pod: {} };
   const image = containerOf(context)?.image;
-  const status = memberOf(context.jobs, context.job.id) ?? newJob();
-  const stepList = jobStepList(context, status);
+  const scope = jobScope(context);
   try {
-    const services = stepList.plans.flatMap(
-      (step) => stepRunners[step.work.kind]?.services({ context, status, stepList, step }, step.work) ?? [],
+    const services = scope.plans.flatMap(
+      (step) => stepRunners[step.work.kind]?.services(stepContext(context, scope, step), step.work) ?? [],
     );
     checkServices(services);
     const declared = services.map(({ container }) => container);

@@ -6,18 +6,21 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { Runtime, RuntimeSpec } from "#api/kinds/runtime.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { passTime } from "#kube/pass-time.ts";
 import { withUid } from "#kube/testing/with-uid.ts";
 import { timestamp } from "#util/time.ts";
 import { childWorkspace } from "#workflows/child-workspace.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { followUps } from "../children/follow-ups.ts";
 import { workflowRunChild } from "../job/call.ts";
-import { jobContext, runtimeNameOf } from "../job/context.ts";
+import { storedJobContext } from "../job/context.ts";
+import { runtimeNameOf } from "../job/workspace.ts";
 import { maxStatusBytes } from "../status/budget.ts";
 import { buildRun } from "../step/build-run.ts";
-import { stepListOf } from "../step/scope.ts";
-import { advance, type Effect, stepOf } from "./advance.ts";
-import type { Found, Seen } from "./observed-state.ts";
+import { findStep } from "../step/context.ts";
+import { advance } from "./advance.ts";
+import type { Found, ObservedState } from "./context.ts";
+import type { Effect } from "./effects.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");
 
@@ -53,7 +56,7 @@ class World {
   readonly children = new Map<string, Found<WorkflowRun>>();
   readonly runtimes = new Map<string, Runtime>();
   readonly refused = new Map<string, string>();
-  readonly sightings = new Map<string, number>();
+  readonly firstSeenTimes = new Map<string, number>();
   readonly created: string[] = [];
   readonly cancelled: string[] = [];
   writes = 0;
@@ -72,7 +75,7 @@ class World {
     });
   }
 
-  seen(): Seen {
+  seen(): ObservedState {
     const compiled = compileWorkflow({ jobs: this.run.spec.jobs ?? {} });
     return {
       run: this.run,
@@ -81,11 +84,11 @@ class World {
       workspaces: this.workspaces,
       children: this.children,
       runtimeOf: (name) => this.runtimes.get(name),
-      honoursDeprecated: true,
+      honorsDeprecated: true,
       waitingBelow: () => [],
       inbox: { pending: [], reported: [] },
       refused: this.refused,
-      sightings: this.sightings,
+      firstSeenTimes: this.firstSeenTimes,
     };
   }
 
@@ -108,11 +111,8 @@ class World {
 
   private perform(effect: Effect): void {
     if (effect.type === "createSnapshot") throw new Error("inline jobs need no snapshot");
-    const seen = this.seen();
-    if (seen.source.kind !== "plan" || !seen.source.compiled.ok) throw new Error("no plan");
-    const context = jobContext(seen, seen.source.compiled.plan, effect.job, this.now);
+    const context = storedJobContext({ ...this.seen(), ...passTime(this.now) }, effect.job);
     if (context === undefined) throw new Error(`no job ${effect.job}`);
-    const status = this.run.status?.jobs?.[effect.job] ?? { phase: "Waiting" };
     switch (effect.type) {
       case "createWorkspace": {
         const { attempt, collision } = effect;
@@ -122,16 +122,15 @@ class World {
         return;
       }
       case "createRun": {
-        const found = stepListOf(context, status, effect);
-        const step = stepOf(status, effect);
-        if (found === undefined || step === undefined) throw new Error(`no step ${effect.step}`);
-        const built = buildRun(context, status, found.stepList, found.plan, step.collision ?? 0);
+        const step = findStep(context, effect.step, effect.parent);
+        if (step === undefined) throw new Error(`no step ${effect.step}`);
+        const built = buildRun(step);
         if (!built.ok) throw new Error(built.message);
         this.put(this.runs, withUid(built.run));
         return;
       }
       case "createChild": {
-        const built = workflowRunChild.build(context, context.job.work, status);
+        const built = workflowRunChild.build(context, context.job.work, context.jobStatus);
         if (!built.ok) throw new Error(`no child of ${effect.job}`);
         this.put(this.children, withUid(built.child));
         return;
@@ -462,7 +461,7 @@ test("deleting an observed child Run fails its step instead of hanging", () => {
   const world = new World({ a: job([step("one")]) });
   world.pass();
   const run = world.child("a/one");
-  world.sightings.set(run.metadata.uid, start);
+  world.firstSeenTimes.set(run.metadata.uid, start);
   world.now = start + 2000;
   world.becomes("a/one", { phase: "Running", attempt: 1, startTime: timestamp(start) });
   expect(world.run.status?.jobs?.a?.steps?.[0]?.startTime).toBe(timestamp(start));

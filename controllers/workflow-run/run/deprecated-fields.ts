@@ -1,6 +1,6 @@
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 
-/** Returns the deprecated fields that a pass has honored. Starting suspended is not deprecated. */
+/** Returns the deprecated fields that a reconcile has honored. Starting suspended is not deprecated. */
 export function deprecatedUse(old: WorkflowRunStatus | undefined, next: WorkflowRunStatus): ("suspend" | "shutdown")[] {
   const began = old !== undefined && old.phase !== "Pending";
   return [

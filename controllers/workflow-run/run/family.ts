@@ -9,7 +9,7 @@ import { memberOf } from "#workflows/values.ts";
 
 /**
  * The ancestors and descendants of a run. A job that calls a Workflow is a separate WorkflowRun. The state of an
- * ancestor is not copied to its descendants. Each run looks it up in its own pass, so a crash between two writes loses
+ * ancestor is not copied to its descendants. Each run looks it up in its own reconcile, so a crash between two writes loses
  * nothing, and resuming an ancestor does not undo a Suspend of a descendant. Hand-written owner references can form a
  * cycle.
  */

@@ -1,6 +1,5 @@
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { replacedAt } from "#api/replaced-run.ts";
-import type { PassTime } from "#kube/pass-time.ts";
 import { nextEvent, type Observers } from "#machines/lib/observe.ts";
 import { sumOfJobs } from "#machines/work/derive.ts";
 import { restoreWorkflowRun, type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run/machine.ts";
@@ -12,56 +11,53 @@ import { formatErrors } from "#workflows/field-error.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
 import { jobValues } from "#workflows/values.ts";
 import { whySuperseded } from "../concurrency/memberships.ts";
-import { valuesOf } from "../job/context.ts";
+import { allOwned, planIn, type RunContext, valuesOf } from "./context.ts";
 import { isNeededBy, jobIn } from "./family.ts";
-import type { Seen } from "./observed-state.ts";
-
-export type RunSeen = Pick<Seen, "run" | "source" | "parent" | "workspaces" | "honoursDeprecated"> & PassTime;
 
 /**
  * Reports the run's spec fields, which apply before its WorkflowActions. `spec.suspend` starts the run suspended. Changing it or
  * `spec.shutdown` later is deprecated, and a controller setting can disable such changes.
  */
-export const specObservers: Observers<typeof workflowRunMachine, RunSeen> = {
-  SPEC_SUSPEND: ({ run, honoursDeprecated, now }) =>
-    run.spec.suspend ? { startupOnly: !honoursDeprecated, now } : undefined,
-  SPEC_RESUME: ({ run, honoursDeprecated, now }) => (honoursDeprecated && !run.spec.suspend ? { now } : undefined),
-  STOP: (seen, status) => specShutdown("Stop", seen, status) ?? replacement(seen),
-  TERMINATE(seen, status) {
-    const request = specShutdown("Terminate", seen, status);
-    return request && { ...request, ...outputsSoFar(seen, status) };
+export const specObservers: Observers<typeof workflowRunMachine, RunContext> = {
+  SPEC_SUSPEND: ({ run, honorsDeprecated, now }) =>
+    run.spec.suspend ? { startupOnly: !honorsDeprecated, now } : undefined,
+  SPEC_RESUME: ({ run, honorsDeprecated, now }) => (honorsDeprecated && !run.spec.suspend ? { now } : undefined),
+  STOP: (context, status) => specShutdown("Stop", context, status) ?? replacement(context),
+  TERMINATE(context, status) {
+    const request = specShutdown("Terminate", context, status);
+    return request && { ...request, ...outputsSoFar(context, status) };
   },
 };
 
 /** Reports what can interrupt a run, apart from requests to the run itself. */
-export const endingObservers: Observers<typeof workflowRunMachine, RunSeen> = {
-  PARENT_ENDING(seen, status) {
-    const { parent, run, now } = seen;
+export const endingObservers: Observers<typeof workflowRunMachine, RunContext> = {
+  PARENT_ENDING(context, status) {
+    const { parent, run, now } = context;
     if (parent === undefined || isNeededBy(parent, run)) return undefined;
     const job = jobIn(parent, run);
     return {
       parent: { shutdown: parent.status?.shutdown, reason: parent.status?.reason, jobPhase: job?.phase },
       message: `WorkflowRun ${parent.metadata.name} no longer needs it: ${job?.message ?? "the calling job has ended"}`,
-      ...outputsSoFar(seen, status),
+      ...outputsSoFar(context, status),
       now,
     };
   },
-  TIME_OUT(seen, status) {
-    const { run, now, hasPassed } = seen;
-    if (!hasPassed(deadlineOf(seen, status))) return undefined;
+  TIME_OUT(context, status) {
+    const { run, now, hasPassed } = context;
+    if (!hasPassed(deadlineOf(context, status))) return undefined;
     return { message: `the run took longer than ${run.spec.timeout}`, now };
   },
 };
 
 /** Reports the run's graph, jobs and workspaces, after the jobs have advanced. */
-export const workflowRunObservers: Observers<typeof workflowRunMachine, RunSeen> = {
+export const workflowRunObservers: Observers<typeof workflowRunMachine, RunContext> = {
   ...endingObservers,
   FREEZE: ({ source }) => (source.kind === "unfrozen" ? { name: source.name } : undefined),
-  START(seen) {
-    const [{ source, now }, name] = [seen, displayNameOf(seen)];
+  START(context) {
+    const [{ source, now }, name] = [context, displayNameOf(context)];
     if (source.kind !== "plan" || !source.compiled.ok || name?.ok === false) return undefined;
     const { compiled, snapshotRef } = source;
-    const trigger = valuesOf(seen).dialect?.trigger();
+    const trigger = valuesOf(context).dialect?.trigger();
     return {
       jobs: compiled.plan.order,
       ...(name && { displayName: name.value }),
@@ -70,8 +66,8 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunSeen>
       now,
     };
   },
-  INVALID(seen) {
-    const { source, now } = seen;
+  INVALID(context) {
+    const { source, now } = context;
     if (source.kind === "missing")
       return { reason: "WorkflowNotFound", message: `there is no Workflow ${source.workflow}`, now };
     if (source.kind === "collision") {
@@ -80,105 +76,98 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunSeen>
     }
     if (source.kind === "plan" && !source.compiled.ok)
       return { reason: "InvalidWorkflow", message: formatErrors(source.compiled.errors), now };
-    const name = displayNameOf(seen);
+    const name = displayNameOf(context);
     return name?.ok === false ? { reason: "InvalidWorkflow", message: `run-name: ${name.message}`, now } : undefined;
   },
-  TERMINATE(seen, status) {
-    const message = whyDefinitionIsLost(seen, status);
-    return message === undefined ? undefined : { message, now: seen.now };
+  TERMINATE(context, status) {
+    const message = whyDefinitionIsLost(context, status);
+    return message === undefined ? undefined : { message, now: context.now };
   },
   SUPERSEDED({ now }, { concurrency }) {
     const message = whySuperseded(concurrency?.find(({ job }) => job === undefined));
     return message === undefined ? undefined : { message, now };
   },
-  JOBS_SUCCEEDED(seen, status) {
+  JOBS_SUCCEEDED(context, status) {
     if (sumOf(status) !== "Succeeded") return undefined;
-    const result = readOutputs(evaluateOutputs, seen, status);
-    return result?.ok ? { outputs: result.outputs, now: seen.now } : undefined;
+    const result = readOutputs(evaluateOutputs, context, status);
+    return result?.ok ? { outputs: result.outputs, now: context.now } : undefined;
   },
-  OUTPUTS_FAILED(seen, status) {
-    const result = sumOf(status) === "Succeeded" ? readOutputs(evaluateOutputs, seen, status) : undefined;
+  OUTPUTS_FAILED(context, status) {
+    const result = sumOf(status) === "Succeeded" ? readOutputs(evaluateOutputs, context, status) : undefined;
     if (result?.ok !== false) return undefined;
-    return { reason: result.reason, message: result.message, ...outputsSoFar(seen, status), now: seen.now };
+    return { reason: result.reason, message: result.message, ...outputsSoFar(context, status), now: context.now };
   },
-  JOB_FAILED: (seen, status) =>
-    sumOf(status) === "Failed" ? { ...outputsSoFar(seen, status), now: seen.now } : undefined,
-  JOBS_ENDED: (seen, status) =>
-    sumOf(status) === "Open" ? undefined : { ...outputsSoFar(seen, status), now: seen.now },
-  WORKSPACE_WAITS(seen, status) {
-    const waits = workspaceWaits(seen, status);
+  JOB_FAILED: (context, status) =>
+    sumOf(status) === "Failed" ? { ...outputsSoFar(context, status), now: context.now } : undefined,
+  JOBS_ENDED: (context, status) =>
+    sumOf(status) === "Open" ? undefined : { ...outputsSoFar(context, status), now: context.now },
+  WORKSPACE_WAITS(context, status) {
+    const waits = workspaceWaits(context, status);
     if (waits.length === 0) return undefined;
     const messages = waits.map(({ message }) => message).sort();
     const isMissing = waits.some(({ reason }) => reason === "RuntimeNotFound");
-    return { ...(isMissing && { reason: "RuntimeNotFound" as const }), message: messages.join("; "), now: seen.now };
+    return { ...(isMissing && { reason: "RuntimeNotFound" as const }), message: messages.join("; "), now: context.now };
   },
-  WORKSPACE_READY: (seen, status) => (workspaceWaits(seen, status).length === 0 ? { now: seen.now } : undefined),
+  WORKSPACE_READY: (context, status) =>
+    workspaceWaits(context, status).length === 0 ? { now: context.now } : undefined,
 };
 
 /** Returns the event that is about to end a started run or its cleanup, so that its jobs start nothing in the meantime. */
-export function observeEnding(
-  seen: Omit<RunSeen, keyof PassTime>,
-  status: WorkflowRunStatus,
-  { now, hasPassed }: PassTime,
-): WorkflowRunEvent | undefined {
-  return nextEvent(workflowRunMachine, restoreWorkflowRun(status), endingObservers, { ...seen, now, hasPassed });
+export function observeEnding(context: RunContext, status: WorkflowRunStatus): WorkflowRunEvent | undefined {
+  return nextEvent(workflowRunMachine, restoreWorkflowRun(status), endingObservers, context);
 }
 
-type Graph = Pick<Seen, "run" | "source">;
-
 /** Returns why a started run can never read its definition again. An outage of the API server does not count. */
-export function whyDefinitionIsLost(seen: Graph, { snapshotRef }: WorkflowRunFields): string | undefined {
-  if (snapshotRef === undefined || planIn(seen) !== undefined || seen.source.kind === "unavailable") return undefined;
+export function whyDefinitionIsLost(context: RunContext, { snapshotRef }: WorkflowRunFields): string | undefined {
+  if (snapshotRef === undefined || planIn(context.source) !== undefined || context.source.kind === "unavailable")
+    return undefined;
   return `the run cannot use the saved copy of its Workflow, because ControllerRevision ${snapshotRef.name} or the calling run was deleted or changed; start a new run`;
 }
 
 /** Returns the outputs that the run reports if it ends without success. */
-export function outputsSoFar(seen: Graph, status: WorkflowRunFields): { outputs?: Record<string, string> } {
-  const outputs = readOutputs(knownOutputs, seen, status);
+export function outputsSoFar(context: RunContext, status: WorkflowRunFields): { outputs?: Record<string, string> } {
+  const outputs = readOutputs(knownOutputs, context, status);
   return { ...(outputs && { outputs }) };
 }
 
-const planIn = ({ source }: Graph) => (source.kind === "plan" && source.compiled.ok ? source.compiled.plan : undefined);
 const sumOf = ({ jobs = {} }: WorkflowRunFields) => sumOfJobs(Object.values(jobs));
 
 function readOutputs<Result>(
   evaluate: (...args: Parameters<typeof knownOutputs>) => Result,
-  seen: Graph,
+  context: RunContext,
   { jobs }: WorkflowRunFields,
 ): Result | undefined {
-  const plan = planIn(seen);
+  const plan = planIn(context.source);
   if (plan === undefined || jobs === undefined) return undefined;
-  const values = valuesOf(seen);
+  const values = valuesOf(context);
   return evaluate(plan.outputs, { ...values, jobs: jobValues(plan.order, jobs, values) });
 }
 
-function displayNameOf(seen: Graph) {
-  const runName = planIn(seen)?.runName;
-  return runName && evaluateTemplate(runName, { ...valuesOf(seen) });
+function displayNameOf(context: RunContext) {
+  const runName = planIn(context.source)?.runName;
+  return runName && evaluateTemplate(runName, { ...valuesOf(context) });
 }
 
-function deadlineOf({ run }: Pick<Seen, "run">, { startTime }: WorkflowRunFields): number | undefined {
+function deadlineOf({ run }: RunContext, { startTime }: WorkflowRunFields): number | undefined {
   const [timeout, start] = [parseDuration(run.spec.timeout), parseTime(startTime)];
   return timeout === undefined || start === undefined ? undefined : start + timeout;
 }
 
-function specShutdown(shutdown: Shutdown, { run, honoursDeprecated, now }: RunSeen, status: WorkflowRunFields) {
-  if (!honoursDeprecated || run.spec.shutdown !== shutdown || status.observedSpecShutdown === shutdown)
-    return undefined;
+function specShutdown(shutdown: Shutdown, { run, honorsDeprecated, now }: RunContext, status: WorkflowRunFields) {
+  if (!honorsDeprecated || run.spec.shutdown !== shutdown || status.observedSpecShutdown === shutdown) return undefined;
   return { message: `spec.shutdown is set to ${shutdown}`, bySpec: true as const, now };
 }
 
-function replacement({ run, now }: RunSeen) {
+function replacement({ run, now }: RunContext) {
   return replacedAt(run) === undefined ? undefined : { message: "replaced by the next run of its schedule", now };
 }
 
 /** Describes the jobs that are waiting for their workspaces. The status never names the Pod. */
-function workspaceWaits(seen: RunSeen, status: WorkflowRunFields): { reason: string; message: string }[] {
+function workspaceWaits(context: RunContext, status: WorkflowRunFields): { reason: string; message: string }[] {
   const waits: { reason: string; message: string }[] = [];
-  for (const found of seen.workspaces.values()) {
-    if (found.kind !== "owned") continue;
-    const { phase = "Pending", reason, message } = found.object.status ?? {};
-    const job = found.object.metadata.labels?.["workflows.kruntimes.io/job"];
+  for (const workspace of allOwned(context.workspaces)) {
+    const { phase = "Pending", reason, message } = workspace.status ?? {};
+    const job = workspace.metadata.labels?.["workflows.kruntimes.io/job"];
     const jobPhase = status.jobs?.[job ?? ""]?.phase;
     if (phase === "Pending" && reason !== undefined && (jobPhase === "Running" || jobPhase === "Queued")) {
       waits.push({ reason, message: `job ${job} is waiting for a workspace: ${message ?? reason}` });

@@ -9,7 +9,7 @@ const maxTries = 16;
 
 /**
  * Assigns the Workflow's next number to a run. The write has the version that was read, so no two runs get the same number.
- * The Workflow records the run's UID, so that a pass after a crash gets the number that was already assigned.
+ * The Workflow records the run's UID, so that a reconcile after a crash gets the number that was already assigned.
  */
 export async function assignRunNumber(client: Client, workflow: Workflow, run: WorkflowRun): Promise<number> {
   const { uid } = run.metadata;

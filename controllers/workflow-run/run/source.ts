@@ -30,14 +30,14 @@ import { readSnapshot, type Snapshot, snapshotOf } from "#workflows/snapshot.ts"
 import { asSubmitted } from "#workflows/submitted.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { runValues } from "#workflows/values.ts";
+import type { Source } from "./context.ts";
 import { ownerOf } from "./family.ts";
-import type { Source } from "./observed-state.ts";
 import { assignRunNumber } from "./run-number.ts";
 
 /** Finds and caches the graphs of WorkflowRuns. */
 export interface Sources {
   of(run: WorkflowRun): Promise<Source>;
-  /** Snapshots the templates that the run refers to. If another owner's object has that name, the next pass finds it. */
+  /** Snapshots the templates that the run refers to. If another owner's object has that name, the next reconcile finds it. */
   freeze(run: WorkflowRun, name: string): Promise<void>;
   /** Compiles a top-level run that has left the cluster. Returns undefined if its definition is missing or no longer valid. */
   archivedPlan(run: WorkflowRun, snapshot: ControllerRevision | undefined): Promise<WorkflowPlan | undefined>;
@@ -151,7 +151,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
       // A Retry may have changed its inputs since then.
       if (known !== undefined) return withInputs(known, run);
       const source = await find(run).catch((error: unknown): Source => ({ kind: "unavailable", error }));
-      // Any other result may change in the next pass.
+      // Any other result may change in the next reconcile.
       if (source.kind === "plan" && source.compiled.ok) compiled.set(uid, source);
       return source;
     },

@@ -1,6 +1,7 @@
-import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, StepStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { pagesOf } from "#kube/job-details.ts";
+import { once } from "#util/once.ts";
 import { clip } from "#util/text.ts";
 
 /** The maximum size of a complete status in bytes, including the jobs that are stored in pages. Every reader holds it in memory. */
@@ -30,64 +31,58 @@ export function bytesOf(value: unknown): number {
   return Buffer.byteLength(json) + 5 * (json.match(/[<>&]/g)?.length ?? 0);
 }
 
-/**
- * How much the status of a WorkflowRun may still grow in a pass. Space for a step is reserved as soon as the step is
- * listed.
- */
-export class Budget {
-  readonly #status: WorkflowRunStatus | undefined;
-  #left: number | undefined;
-
-  /** @param status the stored status */
-  constructor(status: WorkflowRunStatus | undefined) {
-    this.#status = status;
-  }
-
-  /** The number of bytes that are still available. */
-  get left(): number {
-    this.#left ??= maxStatusBytes - expectedBytes(this.#status);
-    return this.#left;
-  }
-
-  /** The number of bytes that are available for new inputs, which are always stored in the object itself. */
-  get leftForInputs(): number {
-    return Math.min(this.left, maxStoredBytes - bytesOf({ ...this.#status, jobs: undefined, inputs: undefined }));
-  }
-
-  /** Reserves the given number of bytes, if they are available. */
-  take(bytes: number): boolean {
-    if (bytes > this.left) return false;
-    this.#left = this.left - bytes;
-    return true;
-  }
-
+/** How much the status of a WorkflowRun can still grow. A budget never changes, so observers can share it. */
+export interface Budget {
+  /** Whether the status has space for this many more bytes. */
+  fits(bytes: number): boolean;
   /** Returns the whole message if it fits, and otherwise its beginning. */
-  fit(message: string): string {
-    const whole = clip(message);
-    const more = bytesOf(whole) - shortMessage;
-    // Long messages alone are not a reason to move the jobs out of the status.
-    const unavailable = pagesOf(this.#status) === undefined ? maxStatusBytes - maxStoredBytes : 0;
-    return more <= 0 || (more + unavailable <= this.left && this.take(more)) ? whole : clip(whole, shortMessage);
-  }
-
-  /** Reserves space for outputs, if it is available. */
-  takeOutputs(outputs: Readonly<Record<string, string>> = {}): boolean {
-    return Object.keys(outputs).length === 0 || this.take(bytesOf(outputs));
-  }
+  clip(message: string): string;
+  /** Returns the budget that remains after the status has grown by this many bytes. */
+  minus(bytes: number): Budget;
 }
 
-/** The jobs in a large run's pages are the same objects in every pass, so they are measured once. */
+/** Returns the budget of a stored run. The status is measured only if the budget is used. */
+export function statusBudget(run: WorkflowRun): Budget {
+  const free = once(() => freeBytes(run.status));
+  // Long messages alone are not a reason to move the jobs out of the status.
+  const notForMessages = pagesOf(run) === undefined ? maxStatusBytes - maxStoredBytes : 0;
+  const after = (used: number): Budget => ({
+    fits: (bytes) => used + bytes <= free(),
+    clip(message) {
+      const whole = clip(message);
+      const extra = bytesOf(whole) - shortMessage;
+      return extra <= 0 || used + extra + notForMessages <= free() ? whole : clip(whole, shortMessage);
+    },
+    minus: (bytes) => after(used + bytes),
+  });
+  return after(0);
+}
+
+export const outputsFit = (budget: Budget, outputs: Readonly<Record<string, string>>): boolean =>
+  Object.keys(outputs).length === 0 || budget.fits(bytesOf(outputs));
+
+export const freeBytes = (status?: Partial<WorkflowRunStatus>): number => maxStatusBytes - expectedBytes(status);
+
+/** Returns the space for new inputs, which are always stored in the object itself. */
+export const freeBytesForInputs = (status?: WorkflowRunStatus): number =>
+  Math.min(freeBytes(status), maxStoredBytes - bytesOf({ ...status, jobs: undefined, inputs: undefined }));
+
+/** Returns the number of bytes that a change of a job adds to the status. */
+export const growthOf = (before: JobStatus | undefined, after: JobStatus): number =>
+  expectedJobBytes(after) - (before === undefined ? 0 : expectedJobBytes(before));
+
+/** The jobs in a large run's pages are the same objects in every reconcile, so they are measured once. */
 const measured = new WeakMap<JobStatus, number>();
 
 /** Returns the size of a status, including the space that is reserved for its unfinished steps. */
 export function expectedBytes({ jobs = {}, ...rest }: Partial<WorkflowRunStatus> = {}): number {
-  let total = bytesOf(rest);
-  for (const [id, job] of Object.entries(jobs)) {
-    const bytes = measured.get(job) ?? bytesOf(job) + stepBytes * openSteps(job.steps);
-    measured.set(job, bytes);
-    total += id.length + bytes;
-  }
-  return total;
+  return Object.entries(jobs).reduce((sum, [id, job]) => sum + id.length + expectedJobBytes(job), bytesOf(rest));
+}
+
+function expectedJobBytes(job: JobStatus): number {
+  const bytes = measured.get(job) ?? bytesOf(job) + stepBytes * openSteps(job.steps);
+  measured.set(job, bytes);
+  return bytes;
 }
 
 const openSteps = (steps: readonly Pick<StepStatus, "phase" | "steps">[] = []): number =>

@@ -10,7 +10,7 @@ import { timestamp } from "#util/time.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
 import { createWorkflowRunController } from "../index.ts";
 import { advancing } from "../run/advance.ts";
-import type { Found } from "../run/observed-state.ts";
+import type { Found } from "../run/context.ts";
 import { maxStoredBytes } from "./budget.ts";
 
 const namespace = "default";

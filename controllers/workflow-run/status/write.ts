@@ -32,7 +32,7 @@ export async function writeStatus(
   { plan, hasEarlierAgents }: WriteOptions = {},
 ): Promise<WorkflowRun> {
   const write = (stored: WorkflowRunStatus) => client.of(workflowRuns).update(withStatus(run, stored), "status");
-  const before = pagesOf(run.status);
+  const before = pagesOf(run);
   const isSummary = status.jobDetails !== undefined;
   if (isSummary || (before === undefined && !needsPages(run, status, plan))) return write(status);
 

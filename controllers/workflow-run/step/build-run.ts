@@ -1,74 +1,54 @@
-import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { resolveArtifacts } from "#workflows/artifacts.ts";
 import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/child-run.ts";
-import { chainOf, type StepPlan } from "#workflows/plan.ts";
+import { chainOf } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
-import { containerOf, headOf, type JobContext, runtimeNameOf, workspaceNameOf } from "../job/context.ts";
+import { jobValuesOf } from "../job/context.ts";
+import { containerOf, runtimeNameOf, workspaceNameOf } from "../job/workspace.ts";
+import type { StepContext } from "./context.ts";
 import { stepRunners } from "./runners.ts";
-import { ownValues, type StepListContext, stepEnv } from "./scope.ts";
+import { ownValues, stepEnv } from "./scope.ts";
 
 /** The first step of an Action that runs gets the artifacts for all of its steps, because files stay in the workspace. */
-const isFirstToRun = ({ parent, steps }: StepListContext, step: StepPlan) =>
-  parent === undefined || steps.slice(0, step.index).every(({ runName }) => runName === undefined);
+const isFirstToRun = ({ action, scope, step }: StepContext): boolean =>
+  action === undefined || scope.steps.slice(0, step.index).every(({ runName }) => runName === undefined);
 
-/** Returns the name of a step's child Run. */
-export function runNameOf(
-  { seen, job }: JobContext,
-  status: JobStatus,
-  step: StepPlan,
-  parent: StepPlan | undefined,
-  collision: number,
-): string {
-  return childRunNameOf({
-    owner: seen.run,
-    job: job.id,
-    step,
-    parent: parent?.name,
-    jobAttempt: status.attempt ?? 1,
-    collision,
-  });
+/** Returns the fields that determine the name of a step's child Run. */
+function identityOf({ run, job, jobStatus, step, action }: StepContext, collision = 0) {
+  return { owner: run, job: job.id, jobAttempt: jobStatus.attempt ?? 1, step, parent: action?.step.name, collision };
 }
 
-/** Builds a step's child Run from the statuses of this pass. */
-export function buildRun(
-  context: JobContext,
-  status: JobStatus,
-  stepList: StepListContext,
-  step: StepPlan,
-  collision: number,
-): ChildRunResult {
-  const { seen, job, jobs } = context;
-  const { parent } = stepList;
+export const runNameOf = (context: StepContext, collision: number): string =>
+  childRunNameOf(identityOf(context, collision));
+
+/** Builds a step's child Run. */
+export function buildRun(context: StepContext): ChildRunResult {
+  const { run, job, jobs, jobStatus, step, stepStatus, scope } = context;
+  const parent = context.action?.step;
   const runtime = runtimeNameOf(context);
   if (!runtime.ok) return { ok: false, reason: "ExpressionFailed", message: `runs-on: ${runtime.message}` };
   const child = {
-    owner: seen.run,
-    job: job.id,
+    ...identityOf(context, stepStatus.collision),
     runtime: runtime.value,
     resources: chainOf(job)?.resources,
-    step,
-    parent: parent?.name,
-    jobAttempt: status.attempt ?? 1,
-    collision,
     sequence: (parent?.index ?? 0) + step.index,
-    workspace: workspaceNameOf(context, status),
+    workspace: workspaceNameOf(run, job.id, jobStatus),
   };
-  const artifacts = resolveArtifacts(job, jobs, headOf(context));
+  const artifacts = resolveArtifacts(job, jobs, jobValuesOf(context));
   if (!artifacts.ok) return artifacts;
-  const listed = isFirstToRun(stepList, step) ? (artifacts.inputs.get((parent ?? step).name) ?? []) : [];
-  const built = stepRunners[step.work.kind]?.runSpec({ context, status, stepList, step }, step.work, runtime.value);
+  const listed = isFirstToRun(context) ? (artifacts.inputs.get((parent ?? step).name) ?? []) : [];
+  const built = stepRunners[step.work.kind]?.runSpec(context, step.work, runtime.value);
   if (built !== undefined) {
     if (!built.ok) return built;
     const artifactInputs = [...listed, ...(built.spec.artifactInputs ?? [])];
     return { ok: true, run: stepRun(child, { ...built.spec, ...(artifactInputs.length > 0 && { artifactInputs }) }) };
   }
-  const [inherited, env, values] = [stepList.inherited(), stepEnv(stepList, step), ownValues(stepList, step)];
+  const [inherited, env, values] = [scope.inherited(), stepEnv(scope, step), ownValues(scope, step)];
   const failure = [inherited, env, values].find(({ ok }) => !ok);
   if (!inherited.ok || !env.ok || !values.ok) {
     const message = `step "${step.name}": ${failure?.ok === false ? failure.message : "it has no values"}`;
     return { ok: false, reason: "ExpressionFailed", message };
   }
-  const found = seen.runtimeOf(runtime.value);
+  const found = context.runtimeOf(runtime.value);
   return childRun({
     ...child,
     language: found && (containerOf(context) ? "sh" : runtimeLanguage(found.spec)),

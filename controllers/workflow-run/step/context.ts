@@ -1,74 +1,54 @@
-import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
-import type { StepCancelFacts } from "#machines/step/cancel.ts";
-import type { StepEffect } from "#machines/step/machine.ts";
-import type { StoppingParent } from "#machines/work/cleanup.ts";
-import type { StepPlan } from "#workflows/plan.ts";
-import { asks } from "../conditions.ts";
-import type { JobContext } from "../job/context.ts";
-import type { Budget } from "../status/budget.ts";
-import { progressOfEnding } from "./cleanup.ts";
-import { outerValues, type StepListContext } from "./scope.ts";
+import type { StepStatus } from "#api/kinds/workflow-run.ts";
+import { newStep } from "#machines/step/machine.ts";
+import type { ActionWork, StepPlan } from "#workflows/plan.ts";
+import { holds } from "../conditions.ts";
+import { type JobContext, storedJob } from "../job/context.ts";
+import { actionScope, type ExpressionScope, jobScope, ownValues } from "./scope.ts";
 
-/** An effect of a step. For a step of an Action, `parent` is the step that uses the Action. */
-export type NestedStepEffect = StepEffect & { readonly parent?: string };
-
-export interface AdvancedSteps {
-  /** Undefined if no step has changed. */
-  readonly steps: StepStatus[] | undefined;
-  /** The artifacts of the child Runs that succeeded in this pass, in step order. */
-  readonly artifacts: readonly ArtifactRef[];
-  readonly effects: readonly NestedStepEffect[];
+/** The inputs for decisions about one step. */
+export interface StepContext<Work = StepPlan["work"]> extends JobContext {
+  readonly step: StepPlan & { readonly work: Work };
+  readonly stepStatus: StepStatus;
+  /** The step's siblings, and the values that its expressions can use. */
+  readonly scope: ExpressionScope;
+  /** For a step inside an Action, the step that uses the Action. */
+  readonly action?: StepContext<ActionWork> | undefined;
 }
 
-/** A chain of steps, and the inputs for its decisions. */
-export interface Chain {
-  readonly context: JobContext;
-  readonly job: JobStatus;
-  /** The steps as stored in the API server. */
-  readonly stored: readonly StepStatus[] | undefined;
-  /** The job and the Action around the steps, if they are stopping. */
-  readonly stopping: readonly StoppingParent[];
-  /** Set if the steps belong to an Action that has exceeded its own timeout, which is then the reason for their cleanup. */
-  readonly timedOutAction?: StepStatus;
-  /** The chain has to end, and will be notified in this pass after its steps' results are known. */
-  readonly isAboutToEnd: boolean;
-  readonly budget: Budget;
-  /** Advances the nested steps of a step. */
-  readonly advance: (chain: Chain, begin: StepListContext) => AdvancedSteps;
+export function stepContext(
+  context: JobContext,
+  scope: ExpressionScope,
+  step: StepPlan,
+  action?: StepContext<ActionWork>,
+): StepContext {
+  return { ...context, step, stepStatus: scope.steps[step.index] ?? newStep(step.name), scope, action };
 }
 
-export interface AdvancedStep {
-  readonly status: StepStatus;
-  readonly effects: readonly NestedStepEffect[];
-  readonly artifacts: readonly ArtifactRef[];
+export const hasKind = <Kind extends StepPlan["work"]["kind"]>(
+  context: StepContext,
+  kind: Kind,
+): context is StepContext<Extract<StepPlan["work"], { kind: Kind }>> => context.step.work.kind === kind;
+
+/** Returns the scope of the steps inside an Action. */
+export const innerScope = ({ scope, step, stepStatus }: StepContext<ActionWork>): ExpressionScope =>
+  actionScope(scope, step, step.work, stepStatus);
+
+/** Finds a step in a job, or in the Action that the step `parent` uses. Returns undefined if the status does not list it. */
+export function findStep(context: JobContext, name: string, parent?: string): StepContext | undefined {
+  const outer = parent === undefined ? undefined : findStep(context, parent);
+  const action = outer && hasKind(outer, "action") ? outer : undefined;
+  const scope = action ? innerScope(action) : jobScope(context);
+  if (!scope.steps.some((status) => status.name === name)) return undefined;
+  const step = scope.plans.find((plan) => plan.name === name);
+  return step && stepContext(context, scope, step, action);
 }
 
-/** Advances steps of one kind. */
-export interface StepReconciler<Work> {
-  /** Runs one pass over an unfinished step, using its statechart. */
-  advance(
-    chain: Chain,
-    stepList: StepListContext,
-    plan: StepPlan & { readonly work: Work },
-    old: StepStatus,
-  ): AdvancedStep;
+/** Returns the step as the API server has stored it. */
+export function storedStep(context: StepContext): StepStatus | undefined {
+  const parent = context.action ? storedStep(context.action) : storedJob(context);
+  return parent?.steps?.find(({ name }) => name === context.step.name);
 }
 
-/** Returns the job with one step updated by this pass. */
-export function jobWith({ job }: Chain, stepList: StepListContext, step?: StepStatus): JobStatus {
-  if (stepList.parent !== undefined) return job;
-  const steps = stepList.steps.map((each) => (each.name === step?.name ? step : each));
-  return { ...job, steps };
-}
-
-/** Reports to a running step that its job or Action is stopping, with the value that the step's `if` has now. */
-export function observeCancel(
-  { job, stopping, timedOutAction }: Chain,
-  stepList: StepListContext,
-  plan: StepPlan,
-): StepCancelFacts | undefined {
-  if (stopping.length === 0) return undefined;
-  const result = asks(plan.if, () => outerValues(stepList), progressOfEnding(timedOutAction ?? job));
-  return { stopping, checksStatus: plan.if?.asksStatus === true, ...(result.ok && { value: result.holds }) };
-}
+/** Whether the job tolerates this step's failure. */
+export const continuesOnError = ({ scope, step }: StepContext): boolean =>
+  holds(step.continueOnError, () => ownValues(scope, step));

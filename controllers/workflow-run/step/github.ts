@@ -2,7 +2,6 @@
 
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
@@ -17,8 +16,10 @@ import { type RunnerInputs, runnerSpec } from "#workflows/github/plan/runner-run
 import { githubToken, secretsIn, secretVariable } from "#workflows/github/plan/secrets.ts";
 import { serviceContainers, withServicesInPod } from "#workflows/github/plan/service-containers.ts";
 import type { BuiltInWork, GithubWork } from "#workflows/plan.ts";
-import { headOf, isIsolatedOn, type JobContext, ownWorkspace, runtimeNameOf } from "../job/context.ts";
-import type { BuiltSpec, JobService, RunnerStep, StepReport, StepRunner } from "./runner.ts";
+import { type JobContext, jobValuesOf } from "../job/context.ts";
+import { isIsolatedOn, ownWorkspace, runtimeNameOf } from "../job/workspace.ts";
+import type { StepContext } from "./context.ts";
+import type { BuiltSpec, JobService, StepReport, StepRunner } from "./runner.ts";
 import { ownValues, resultSoFar, stepEnv } from "./scope.ts";
 
 export const githubRunner: StepRunner = {
@@ -31,26 +32,25 @@ export const githubRunner: StepRunner = {
 
 const githubRunOf = ({ values }: JobContext) => (values as Partial<GithubValues>).githubRun;
 
-function runnerRunSpec(input: RunnerStep, work: GithubWork | BuiltInWork, runtimeName: string): BuiltSpec {
-  const { context, status, step } = input;
-  const runtime = context.seen.runtimeOf(runtimeName);
+function runnerRunSpec(context: StepContext, work: GithubWork | BuiltInWork, runtimeName: string): BuiltSpec {
+  const { step } = context;
+  const runtime = context.runtimeOf(runtimeName);
   if (runtime === undefined)
     return { ok: false, reason: "RuntimeNotFound", message: `there is no Runtime "${runtimeName}"` };
   try {
-    const { call: plain, ...inputs } = inputsOf(input, work, hasSecrets(runtime));
+    const { call: plain, ...inputs } = inputsOf(context, work, hasSecrets(runtime));
     const call =
       startsServices(context, work) && hasServiceContainers(context, runtimeName) ? withServicesInPod(plain) : plain;
     const owner = { name: runtimeName, spec: runtime.spec };
-    const artifacts =
-      call.downloads && stageArtifacts(availableArtifacts(context, status), call.downloads.query, owner);
+    const artifacts = call.downloads && stageArtifacts(availableArtifacts(context), call.downloads.query, owner);
     return artifacts?.ok === false ? artifacts : { ok: true, spec: runnerSpec(call, { ...inputs, artifacts }) };
   } catch (error) {
     return { ok: false, reason: "ExpressionFailed", message: `step "${step.name}": ${errorMessage(error)}` };
   }
 }
 
-const inputsOf = (input: RunnerStep, work: GithubWork | BuiltInWork, withSecrets: boolean) =>
-  work.kind === "github" ? githubInputs(input, work, withSecrets) : builtInInputs(input, work);
+const inputsOf = (context: StepContext, work: GithubWork | BuiltInWork, withSecrets: boolean) =>
+  work.kind === "github" ? githubInputs(context, work, withSecrets) : builtInInputs(context, work);
 
 function startsServices({ job }: JobContext, work: GithubWork | BuiltInWork): boolean {
   return work.kind === "github"
@@ -58,25 +58,29 @@ function startsServices({ job }: JobContext, work: GithubWork | BuiltInWork): bo
     : work.task.phase === "setup";
 }
 
-/** The first Run of a job is built in the same pass as its workspace. */
+/** The first Run of a job is built in the same reconcile as its workspace. */
 function hasServiceContainers(context: JobContext, runtimeName: string): boolean {
   const workspace = ownWorkspace(context);
   if (workspace !== undefined) return workspace.spec.pod?.services !== undefined;
-  return context.seen.hasContainers === true && isIsolatedOn(context, runtimeName);
+  return context.hasContainers === true && isIsolatedOn(context, runtimeName);
 }
 
-function servicesOf(input: RunnerStep, work: GithubWork | BuiltInWork): readonly JobService[] {
-  if (!startsServices(input.context, work)) return [];
+function servicesOf(context: StepContext, work: GithubWork | BuiltInWork): readonly JobService[] {
+  if (!startsServices(context, work)) return [];
   // A service cannot show a warning about an empty secret, so it keeps its reference, and the Runtime must list the Secret.
-  const { call, env } = inputsOf(input, work, true);
+  const { call, env } = inputsOf(context, work, true);
   return serviceContainers(call.request, env);
 }
 
 const hasSecrets = ({ spec }: Runtime): boolean => spec.secrets?.includes(workflowSecrets) === true;
 
 /** As on GitHub, a secret that does not exist is empty. */
-function githubInputs(input: RunnerStep, work: GithubWork, withSecrets: boolean): RunnerInputs & { call: RunnerCall } {
-  const step = stepInput(input, work);
+function githubInputs(
+  context: StepContext,
+  work: GithubWork,
+  withSecrets: boolean,
+): RunnerInputs & { call: RunnerCall } {
+  const step = stepInput(context, work);
   const call = githubCall(step);
   const variables = Object.entries(step.run.settings.runner ?? {}).map(([name, value]) => ({ name, value }));
   const secrets = withSecrets ? call.secretKeys.map((key) => secretVariable(key, true)) : [];
@@ -84,12 +88,12 @@ function githubInputs(input: RunnerStep, work: GithubWork, withSecrets: boolean)
 }
 
 /** A title is only for display, so an invalid expression is left for the step to report. */
-function titleOf(input: RunnerStep, work: GithubWork | BuiltInWork): string | undefined {
-  return work.kind === "github" ? tryOrUndefined(() => githubTitle(stepInput(input, work))) : undefined;
+function titleOf(context: StepContext, work: GithubWork | BuiltInWork): string | undefined {
+  return work.kind === "github" ? tryOrUndefined(() => githubTitle(stepInput(context, work))) : undefined;
 }
 
-function stepInput({ context, status }: RunnerStep, { step }: GithubWork): GithubStepInput {
-  const { job, instance } = context;
+function stepInput(context: StepContext, { step }: GithubWork): GithubStepInput {
+  const { job, instance, jobStatus: status } = context;
   const run = githubRunOf(context);
   if (run === undefined) throw new Error("the step is not part of a GitHub workflow");
   return {
@@ -97,16 +101,19 @@ function stepInput({ context, status }: RunnerStep, { step }: GithubWork): Githu
     jobId: instance?.job ?? job.id,
     step,
     run,
-    contexts: headOf(context),
+    contexts: jobValuesOf(context),
     statuses: status.steps ?? [],
     jobStatus: resultSoFar(status),
   };
 }
 
 /** The Run of a built-in action has the same variables as the Run of a script. */
-function builtInInputs({ status, stepList, step }: RunnerStep, work: BuiltInWork): RunnerInputs & { call: RunnerCall } {
-  const { values } = succeeded(ownValues(stepList, step));
-  const { env } = succeeded(stepEnv(stepList, step));
+function builtInInputs(
+  { jobStatus: status, scope, step }: StepContext,
+  work: BuiltInWork,
+): RunnerInputs & { call: RunnerCall } {
+  const { values } = succeeded(ownValues(scope, step));
+  const { env } = succeeded(stepEnv(scope, step));
   const { variables } = succeeded(scriptVariables({ text: "", variables: [] }, values, env));
   const call = builtInCall(work, values, resultSoFar(status));
   return {
@@ -122,8 +129,8 @@ function succeeded<T extends { readonly ok: true }>(result: T | { readonly ok: f
 }
 
 /** As on GitHub, a step can download every artifact of the run, including those of calling and called workflows. */
-function availableArtifacts({ seen, job, jobs }: JobContext, status: JobStatus) {
-  const others = (seen.relatives?.() ?? []).flatMap((run) => Object.values(run.status?.jobs ?? {}));
+function availableArtifacts({ relatives, job, jobs, jobStatus: status }: JobContext) {
+  const others = (relatives?.() ?? []).flatMap((run) => Object.values(run.status?.jobs ?? {}));
   return artifactsOf([...others, ...Object.values({ ...jobs, [job.id]: status })]);
 }
 
@@ -134,16 +141,16 @@ function reportOf(context: JobContext, work: GithubWork | BuiltInWork, run: Run)
 }
 
 function controllerWarnings(context: JobContext, { step }: GithubWork): readonly string[] {
-  const { plan, job, seen } = context;
+  const { plan, job } = context;
   const settings = githubRunOf(context)?.settings ?? {};
   const name = runtimeNameOf(context);
-  const runtime = name.ok ? seen.runtimeOf(name.value) : undefined;
+  const runtime = name.ok ? context.runtimeOf(name.value) : undefined;
   const named =
     step.phase === "setup" ? [plan.github?.workflow.env, job.github?.env] : step.phase === "main" && step.form.step;
   // krt warns about missing secrets before a local run starts. Many workflows name the token without needing it.
   const isUnlisted = runtime !== undefined && !hasSecrets(runtime) && settings.machine === undefined;
   const empty = isUnlisted ? secretsIn(named).filter((secret) => secret !== githubToken) : [];
-  const placement = step.phase === "setup" ? placementIn(job, settings, headOf(context)) : undefined;
+  const placement = step.phase === "setup" ? placementIn(job, settings, jobValuesOf(context)) : undefined;
   return [
     ...(placement?.ok ? placement.warnings : []),
     ...empty.map(

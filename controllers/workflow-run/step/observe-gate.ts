@@ -5,29 +5,26 @@ import { authorsOf } from "#workflows/approvers.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { gateOutputs } from "#workflows/gate-outputs.ts";
 import type { GateWork } from "#workflows/plan.ts";
-import { observeTurn, type StepSeen } from "./observe-start.ts";
+import { stoppingAround } from "./cleanup.ts";
+import type { StepContext } from "./context.ts";
+import { observeStart } from "./observe-start.ts";
 import { ownValues } from "./scope.ts";
 
-export interface GateSeen extends StepSeen {
-  readonly work: GateWork;
-}
-
-export const stepGateObservers: Observers<typeof stepGateMachine, GateSeen> = {
-  TURN_SEEN: observeTurn,
-  CANNOT_START(seen) {
-    const message = messageOf(seen);
+export const stepGateObservers: Observers<typeof stepGateMachine, StepContext<GateWork>> = {
+  TURN_SEEN: observeStart,
+  CANNOT_START(context) {
+    const message = messageOf(context);
     if (message?.ok !== false) return undefined;
-    return { reason: "ExpressionFailed", message: `message: ${message.message}`, now: seen.chain.context.now };
+    return { reason: "ExpressionFailed", message: `message: ${message.message}`, now: context.now };
   },
-  DUE(seen) {
-    const { now } = seen.chain.context;
-    const { run, root } = seen.chain.context.seen;
-    const { durationMs, approvers } = seen.work;
+  DUE(context) {
+    const { run, root, step, now } = context;
+    const { durationMs, approvers } = step.work;
     const restriction = approvers && {
       excludesSubmitter: approvers.excludeSubmitter === true,
       authorsAreKnown: authorsOf(run, root) !== undefined,
     };
-    const message = messageOf(seen);
+    const message = messageOf(context);
     return {
       ...(durationMs !== undefined && { deadline: timestamp(now + durationMs) }),
       ...(message?.ok && { message: message.value }),
@@ -35,18 +32,17 @@ export const stepGateObservers: Observers<typeof stepGateMachine, GateSeen> = {
       now,
     };
   },
-  CANCEL: ({ chain: { stopping, context } }) => (stopping.length === 0 ? undefined : { now: context.now }),
-  DEADLINE_PASSED({ chain, plan, work }, { gate }) {
-    const { job, now, hasPassed } = chain.context;
+  CANCEL: (context) => (stoppingAround(context).length === 0 ? undefined : { now: context.now }),
+  DEADLINE_PASSED({ job, step, now, hasPassed }, { gate }) {
     if (!hasPassed(parseTime(gate?.deadline))) return undefined;
-    const result = gateOutputs(`${job.id}/${plan.name}`, work.outputs);
+    const result = gateOutputs(`${job.id}/${step.name}`, step.work.outputs);
     const message = "the gate's duration has elapsed";
     return result.ok ? { outputs: result.outputs, message, now } : { message: `${message}; ${result.message}`, now };
   },
 };
 
-function messageOf({ stepList, plan, work }: GateSeen) {
-  if (work.message === undefined) return undefined;
-  const values = ownValues(stepList, plan);
-  return values.ok ? evaluateTemplate(work.message, values.values) : values;
+function messageOf({ scope, step }: StepContext<GateWork>) {
+  if (step.work.message === undefined) return undefined;
+  const values = ownValues(scope, step);
+  return values.ok ? evaluateTemplate(step.work.message, values.values) : values;
 }

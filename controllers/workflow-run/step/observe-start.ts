@@ -1,48 +1,54 @@
+import { requestOnceReady } from "#machines/job/cancel.ts";
 import type { Turn } from "#machines/step/start.ts";
 import { isBad } from "#machines/work/derive.ts";
 import { clip } from "#util/text.ts";
-import type { StepPlan } from "#workflows/plan.ts";
 import { stepKind } from "#workflows/steps/kinds.ts";
-import { asks, holds, ifResult, progressOfSteps } from "../conditions.ts";
+import { evaluateIf, holds, ifResult, progressOfSteps } from "../conditions.ts";
+import { jobTimeoutMs } from "../job/context.ts";
+import { cancelFacts, deadlineOf } from "../job/observe-stop.ts";
 import { shortMessage } from "../status/budget.ts";
-import { progressOfEnding } from "./cleanup.ts";
-import type { Chain } from "./context.ts";
-import { outerValues, ownValues, type StepListContext } from "./scope.ts";
-
-/** A step in its chain. */
-export interface StepSeen {
-  readonly chain: Chain;
-  readonly stepList: StepListContext;
-  readonly plan: StepPlan;
-}
+import { progressOfEnding, stopCause, stoppingAround } from "./cleanup.ts";
+import type { StepContext } from "./context.ts";
+import { outerValues, ownValues } from "./scope.ts";
 
 /** Reports the state of the job and the value of `if` to a step whose predecessors have finished. */
-export function observeTurn(seen: StepSeen): Turn {
-  const { stepList, plan } = seen;
-  const { context, job, stopping, isAboutToEnd, timedOutAction } = seen.chain;
-  const parent = timedOutAction ?? job;
+export function observeStart(context: StepContext): Turn {
+  const { scope, step } = context;
+  const [stopping, parent] = [stoppingAround(context), stopCause(context)];
   const { phase, reason, message = "" } = parent;
-  const progress = stopping.length > 0 ? progressOfEnding(parent) : progressOfSteps(stepList.steps);
-  const asked = asks(plan.if, () => outerValues(stepList), progress);
-  const failed = stepList.steps.find(isBad);
+  const progress = stopping.length > 0 ? progressOfEnding(parent) : progressOfSteps(scope.steps);
+  const result = evaluateIf(step.if, () => outerValues(scope), progress);
+  const failed = scope.steps.find(isBad);
   return {
-    ...ifResult(plan.if, asked),
-    ...(!asked.ok && continuedAtStart(seen)),
+    ...ifResult(step.if, result),
+    ...(!result.ok && continuedAtStart(context)),
     ...(failed && { failedStep: failed.name }),
     job: { phase, ...(reason !== undefined && { reason }), message: clip(message, shortMessage) },
     stopping,
-    isAboutToEnd,
+    isAboutToEnd: isAboutToEnd(context),
     isSuspended: context.isSuspended,
-    isGate: stepKind(plan.work).node === "Gate",
+    isGate: stepKind(step.work).node === "Gate",
     now: context.now,
   };
 }
 
+/** Whether the run, the job or the Action begins to stop later in this reconcile, once the results of its steps are known. */
+function isAboutToEnd(context: StepContext): boolean {
+  const { isRunAboutToEnd, jobStatus, action, hasPassed } = context;
+  if (isRunAboutToEnd) return true;
+  if (action?.stepStatus.phase === "Running" && hasPassed(deadlineOf(action.stepStatus, action.step.timeoutMs)))
+    return true;
+  if (jobStatus.phase !== "Running") return false;
+  return (
+    hasPassed(deadlineOf(jobStatus, jobTimeoutMs(context))) || requestOnceReady(cancelFacts(context)) !== undefined
+  );
+}
+
 /** Evaluates `continue-on-error` for a step that cannot start. Its own variables may be what failed to evaluate. */
-export function continuedAtStart({ stepList, plan }: StepSeen): { readonly continued?: true } {
+export function continuedAtStart({ scope, step }: StepContext): { readonly continued?: true } {
   const values = () => {
-    const own = ownValues(stepList, plan);
-    return own.ok ? own : outerValues(stepList);
+    const own = ownValues(scope, step);
+    return own.ok ? own : outerValues(scope);
   };
-  return holds(plan.continueOnError, values) ? { continued: true } : {};
+  return holds(step.continueOnError, values) ? { continued: true } : {};
 }

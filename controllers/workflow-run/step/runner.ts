@@ -1,21 +1,12 @@
 import type { PodService } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
-import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { ChildRunResult, StepRunSpec } from "#workflows/child-run.ts";
 import type { StepPlan } from "#workflows/plan.ts";
 import type { StepResult } from "#workflows/runner-protocol.ts";
 import type { JobContext } from "../job/context.ts";
-import type { StepListContext } from "./scope.ts";
+import type { StepContext } from "./context.ts";
 
 export type BuiltSpec = { readonly ok: true; readonly spec: StepRunSpec } | Extract<ChildRunResult, { ok: false }>;
-
-/** A step, with the context and status of its job in the current pass. */
-export interface RunnerStep {
-  readonly context: JobContext;
-  readonly status: JobStatus;
-  readonly stepList: StepListContext;
-  readonly step: StepPlan;
-}
 
 export type StepReport = StepResult & { readonly outputs: Readonly<Record<string, string>> };
 
@@ -29,14 +20,14 @@ export interface JobService {
 
 /** A program that executes a step in its child Run, instead of a script. */
 export interface StepRunner {
-  /** Builds the spec of the Run from the statuses of this pass. */
-  runSpec(input: RunnerStep, work: StepPlan["work"], runtimeName: string): BuiltSpec;
+  /** Builds the spec of the Run from the statuses of this reconcile. */
+  runSpec(context: StepContext, work: StepPlan["work"], runtimeName: string): BuiltSpec;
   /** Whether the step starts services, or waits for the services of a dedicated Pod. */
   startsServices(context: JobContext, work: StepPlan["work"]): boolean;
   /** Returns the services that the step would start. @throws Error if a service is invalid */
-  services(input: RunnerStep, work: StepPlan["work"]): readonly JobService[];
+  services(context: StepContext, work: StepPlan["work"]): readonly JobService[];
   /** Evaluates the title of a step whose turn has come. Returns undefined if the title needs no evaluation. */
-  title(input: RunnerStep, work: StepPlan["work"]): string | undefined;
+  title(context: StepContext, work: StepPlan["work"]): string | undefined;
   /** Reads what a finished Run has reported. */
   report(context: JobContext, work: StepPlan["work"], run: Run): StepReport;
 }

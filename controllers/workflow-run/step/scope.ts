@@ -1,27 +1,23 @@
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { isCancelReason } from "#machines/job/status.ts";
 import { isBad } from "#machines/work/derive.ts";
+import { once } from "#util/once.ts";
 import { type Env, type EnvResult, evaluateEnv } from "#workflows/env.ts";
 import { type ContextValues, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 import { inputValues } from "#workflows/inputs.ts";
-import { type ActionWork, actionOf, type StepPlan, stepsOf } from "#workflows/plan.ts";
+import { type ActionWork, type StepPlan, stepsOf } from "#workflows/plan.ts";
 import { type Result, stepsValues } from "#workflows/values.ts";
-import { envOf, headOf, type JobContext } from "../job/context.ts";
+import { envOf, type JobContext, jobValuesOf } from "../job/context.ts";
 
 export type Values =
   | { readonly ok: true; readonly values: ContextValues }
   | { readonly ok: false; readonly message: string };
 
-/**
- * The context of a list of steps, which is a job or an Action that one of its steps uses. Rarely needed values are computed
- * lazily.
- */
-export interface StepListContext {
+/** The steps of a job or an Action, and the values that their expressions can use. The values are computed on first use. */
+export interface ExpressionScope {
   readonly plans: readonly StepPlan[];
   readonly steps: readonly StepStatus[];
-  /** The step that uses the Action. */
-  readonly parent?: StepPlan;
   /** Returns the values that all expressions in the list can use, except `env` and `steps`. */
   values(): Values;
   /** Returns the `env` context. */
@@ -30,35 +26,18 @@ export interface StepListContext {
   inherited(): EnvResult;
 }
 
-/** Returns the context for the steps of a job. */
-export function jobStepList(context: JobContext, job: JobStatus): StepListContext {
+/** Returns the scope of the steps of a job. */
+export function jobScope(context: JobContext): ExpressionScope {
   return {
     plans: stepsOf(context.job),
-    steps: job.steps ?? [],
-    values: once(() => ({ ok: true, values: { ...headOf(context), job: jobValues(context, job) } })),
+    steps: context.jobStatus.steps ?? [],
+    values: once(() => ({ ok: true, values: { ...jobValuesOf(context), job: jobValues(context) } })),
     env: once(() => envOf(context)),
     inherited: () => ({ ok: true, env: {} }),
   };
 }
 
-/**
- * Finds a step in a job, or in the Action that the step `parent` uses. Returns undefined if the step does not exist.
- */
-export function stepListOf(
-  context: JobContext,
-  job: JobStatus,
-  { step, parent }: { readonly step: string; readonly parent?: string },
-): { readonly stepList: StepListContext; readonly plan: StepPlan } | undefined {
-  const outer = jobStepList(context, job);
-  const user = outer.plans.find(({ name }) => name === parent);
-  const status = outer.steps.find(({ name }) => name === parent);
-  const work = user && actionOf(user);
-  const stepList = user && work && status ? actionStepList(outer, user, work, status) : outer;
-  const plan = stepList.plans.find(({ name }) => name === step);
-  return plan && { stepList, plan };
-}
-
-function jobValues({ job, instance }: JobContext, status: JobStatus) {
+function jobValues({ job, instance, jobStatus: status }: JobContext) {
   return { id: instance?.job ?? job.id, status: resultSoFar(status), attempt: status.attempt ?? 1 };
 }
 
@@ -68,15 +47,13 @@ export function resultSoFar({ phase, reason, steps = [] }: JobStatus): Exclude<R
   return steps.some(isBad) ? "failure" : "success";
 }
 
-/**
- * Returns the context for the steps of an Action. The Action sees only what `with` passes to it, and nothing else from the job.
- */
-export function actionStepList(
-  outer: StepListContext,
+/** Returns the scope of the steps of an Action. The Action sees only what `with` passes to it, and nothing else from the job. */
+export function actionScope(
+  outer: ExpressionScope,
   parent: StepPlan,
   work: ActionWork,
   status: StepStatus,
-): StepListContext {
+): ExpressionScope {
   const { plan } = work;
   const values = once(() => actionValues(outer, parent, work));
   const env = once((): EnvResult => {
@@ -88,10 +65,10 @@ export function actionStepList(
     if (!first.ok) return first;
     return second.ok ? { ok: true, env: { ...first.env, ...second.env } } : second;
   });
-  return { plans: plan.steps, steps: status.steps ?? [], parent, values, env, inherited };
+  return { plans: plan.steps, steps: status.steps ?? [], values, env, inherited };
 }
 
-function actionValues(outer: StepListContext, parent: StepPlan, { plan, action, with: given }: ActionWork): Values {
+function actionValues(outer: ExpressionScope, parent: StepPlan, { plan, action, with: given }: ActionWork): Values {
   const values = ownValues(outer, parent);
   if (!values.ok) return values;
   const texts: [string, string][] = [];
@@ -107,35 +84,26 @@ function actionValues(outer: StepListContext, parent: StepPlan, { plan, action, 
 }
 
 /** Returns the variables of a step, including the inherited ones. */
-export function stepEnv(stepList: StepListContext, step: StepPlan): EnvResult {
-  const outer = stepList.env();
+export function stepEnv(scope: ExpressionScope, step: StepPlan): EnvResult {
+  const outer = scope.env();
   if (!outer.ok || step.env.size === 0) return outer;
-  const values = stepValues(stepList, outer.env);
+  const values = stepValues(scope, outer.env);
   return values.ok ? evaluateEnv(step.env, values.values, outer.env) : values;
 }
 
 /** Returns the values that a step's `if` can use. They include the enclosing variables, but not the step's own. */
-export function outerValues(stepList: StepListContext): Values {
-  const env = stepList.env();
-  return env.ok ? stepValues(stepList, env.env) : env;
+export function outerValues(scope: ExpressionScope): Values {
+  const env = scope.env();
+  return env.ok ? stepValues(scope, env.env) : env;
 }
 
 /** Returns the values that a step's `run`, `with` and other fields can use. */
-export function ownValues(stepList: StepListContext, step: StepPlan): Values {
-  const env = stepEnv(stepList, step);
-  return env.ok ? stepValues(stepList, env.env) : env;
+export function ownValues(scope: ExpressionScope, step: StepPlan): Values {
+  const env = stepEnv(scope, step);
+  return env.ok ? stepValues(scope, env.env) : env;
 }
 
-function stepValues(stepList: StepListContext, env: Env): Values {
-  const known = stepList.values();
-  return known.ok ? { ok: true, values: { ...known.values, env, steps: stepsValues(stepList.steps) } } : known;
-}
-
-/** Defers a computation until its first use, and keeps the result. */
-export function once<T>(compute: () => T): () => T {
-  let known: { value: T } | undefined;
-  return () => {
-    known ??= { value: compute() };
-    return known.value;
-  };
+function stepValues(scope: ExpressionScope, env: Env): Values {
+  const known = scope.values();
+  return known.ok ? { ok: true, values: { ...known.values, env, steps: stepsValues(scope.steps) } } : known;
 }

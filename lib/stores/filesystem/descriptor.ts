@@ -1,11 +1,8 @@
 import { podPaths, podVolumes } from "#api/pod-layout.ts";
-import type { StoreDescriptor } from "#stores/descriptor.ts";
+import type { StoreDescriptor } from "../descriptor.ts";
 
 /** A directory on a volume that Pods share. */
 export const filesystemDescriptor: StoreDescriptor = {
-  container: "claim",
-  containerOf: ({ filesystem }) => filesystem?.volumeClaimName,
-  describe: ({ filesystem }) => `claim ${filesystem?.volumeClaimName}`,
   holds: (store, { filesystem }) => store.filesystem?.volumeClaimName === filesystem?.volumeClaimName,
   fromFlags(flag) {
     const volumeClaimName = flag("artifact-claim");

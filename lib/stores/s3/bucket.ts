@@ -9,10 +9,11 @@ import {
   paginateListObjectsV2,
   type S3Client,
 } from "@aws-sdk/client-s3";
-import type { Measured } from "#stores/measure.ts";
+import { prefixOf } from "#api/store-location.ts";
 import { collecting } from "#util/garbage-collection.ts";
+import type { Measured } from "../measure.ts";
 import { type ClientOptions, createS3Client } from "./client.ts";
-import { type BucketSpec, prefixOf } from "./descriptor.ts";
+import type { BucketSpec } from "./descriptor.ts";
 import { isMissing, storeError } from "./failures.ts";
 import { isUnsupported, Optional } from "./optional.ts";
 import { upload } from "./upload.ts";

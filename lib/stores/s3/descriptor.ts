@@ -1,24 +1,14 @@
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { podPaths, podVolumes } from "#api/pod-layout.ts";
-import type { StoreDescriptor } from "#stores/descriptor.ts";
+import { prefixOf } from "#api/store-location.ts";
 import { stableJson } from "#util/json.ts";
+import type { StoreDescriptor } from "../descriptor.ts";
 
 export type BucketSpec = NonNullable<ArtifactStoreSpec["s3"]>;
 
-/** Returns the prefix without leading or trailing slashes, or an empty string if there is none. */
-export const prefixOf = (s3: BucketSpec | undefined): string => (s3?.prefix ?? "").replace(/^\/+|\/+$/g, "");
-
 /** A bucket. */
 export const s3Descriptor: StoreDescriptor = {
-  container: "bucket",
-  containerOf: ({ s3 }) => s3?.bucket,
-  describe({ s3 }) {
-    const prefix = prefixOf(s3);
-    const endpoint = s3?.endpoint === undefined ? "" : ` at ${s3.endpoint.replace(/\/+$/, "")}`;
-    // Without an endpoint, a bucket name is globally unique, so the region adds nothing.
-    return `bucket ${s3?.bucket}${prefix === "" ? "" : ` below ${prefix}`}${endpoint}`;
-  },
   holds: (store, { s3 }) =>
     s3?.bucket === store.s3?.bucket && s3?.key.replace(/\/?runs\/[^/]+\/artifacts\/[^/]+$/, "") === prefixOf(store.s3),
   fromFlags(flag) {

@@ -3,6 +3,7 @@ import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { runtimes } from "#api/resources.ts";
+import { storeLocations } from "#api/store-location.ts";
 import { conditionOf, type Pod, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import type { Clock } from "#kube/ports.ts";
@@ -101,6 +102,6 @@ function holds(artifactStore: ArtifactStoreSpec | undefined, { driver, location 
 }
 
 function storeOf({ driver, location }: ArtifactRef): string {
-  const where = storeDescriptors[driver].containerOf(location);
+  const where = storeLocations[driver].containerOf(location);
   return where === undefined ? driver : `${driver} ${where}`;
 }

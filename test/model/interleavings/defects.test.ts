@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { advance } from "#controllers/workflow-run/run/advance.ts";
-import type { Found, Seen } from "#controllers/workflow-run/run/observed-state.ts";
+import type { Found, ObservedState } from "#controllers/workflow-run/run/context.ts";
 import { reconcileWorkspace } from "./children.ts";
 import { modelOf, type Steps, sourceOf } from "./model.ts";
 import { type Bounds, explore, summarize } from "./search.ts";
@@ -19,7 +19,7 @@ interface Defect {
 }
 
 /** Plants a defect by giving the real step function wrong input. */
-const misreading = (change: (seen: Seen) => Partial<Seen>): Partial<Steps> => ({
+const misreading = (change: (seen: ObservedState) => Partial<ObservedState>): Partial<Steps> => ({
   advance: (seen, now) => advance({ ...seen, ...change(seen) }, now),
 });
 

@@ -4,9 +4,9 @@ import { persistentWorkspaces, runs, workflowActions } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { createActionInbox } from "#controllers/workflow-run/actions/inbox.ts";
-import { createEffects, type EffectsWiring } from "#controllers/workflow-run/children/effects.ts";
+import { createEffects, type EffectsOptions } from "#controllers/workflow-run/children/effects.ts";
 import type { advance } from "#controllers/workflow-run/run/advance.ts";
-import type { Found, Seen, Source } from "#controllers/workflow-run/run/observed-state.ts";
+import type { Found, ObservedState, Source } from "#controllers/workflow-run/run/context.ts";
 import { mergePatch } from "#kube/json.ts";
 import { StatusError } from "#kube/transport.ts";
 import {
@@ -34,7 +34,7 @@ const runtime: Runtime = {
 const ignore = (): void => {};
 const apiError = (code: number, reason: string): StatusError =>
   new StatusError({ apiVersion: "v1", kind: "Status", metadata: {}, status: "Failure", code, reason });
-const wiring: EffectsWiring = {
+const wiring: EffectsOptions = {
   workspaceTtlSeconds: 60,
   freeze: async () => {},
   onRefused: ignore,
@@ -102,10 +102,10 @@ export async function reconcile(
     await actionInbox.reportResults(run, run.status?.appliedActions ?? [], { pending: [], reported: [] });
   const inbox = await actionInbox.read(run);
   const isOver = hasEnded(run.status?.phase) && !inbox.pending.some(({ spec }) => spec.action === "Retry");
-  const seen: Seen = {
+  const seen: ObservedState = {
     run,
-    source: isOver ? { kind: "over" } : source,
-    honoursDeprecated: true,
+    source: isOver ? { kind: "ended" } : source,
+    honorsDeprecated: true,
     inbox,
     runs: owned(all(objects, runs)),
     workspaces: owned(all(objects, persistentWorkspaces)),
@@ -113,12 +113,12 @@ export async function reconcile(
     waitingBelow: () => [],
     runtimeOf: () => runtime,
     refused: new Map(),
-    sightings: new Map(),
+    firstSeenTimes: new Map(),
   };
   const pass = step(seen, now);
   if (pass.changed) write("update", { ...run, status: pass.status });
   const status = takeWrites();
-  const answers = [...(pass.status.appliedActions ?? []), ...(pass.changed ? [] : pass.answers)];
+  const answers = [...(pass.status.appliedActions ?? []), ...(pass.changed ? [] : pass.results)];
   await actionInbox.reportResults(effects.stored(seen), answers, inbox);
   // The labels that name the last actor are informational.
   const lanes = [takeWrites().filter(({ object }) => object.kind === workflowActions.kind)];

@@ -77,7 +77,7 @@ export function waitingCases<Event extends { readonly type: string }>(
       { ...ifTrue, isSuspended: true },
       resolved,
     ],
-    "the run is ending": [{ plan, pass: { ending } }, cancel, ...satisfied, resolved],
+    "the run is ending": [{ plan, context: { runStop: ending } }, cancel, ...satisfied, resolved],
     "the job is not selected": [
       { plan: compiled(bySelection) },
       { ...noNeeds, notSelected: "--job does not select this job" },
@@ -163,7 +163,15 @@ export function queuedCases<Event>(plan: Objects["plan"], due: (status: JobStatu
     (status: JobStatus): Case<Objects, Event | QueueEvent> => {
       const time = { now: (parseTime(status.nextAttemptTime) ?? now) + offsetMs };
       return [
-        { plan, context: time, pass: { slots: { ...slots, ...more } } },
+        {
+          plan,
+          context: {
+            ...time,
+            slots: { ...slots, ...more },
+            isSuspended: more.isSuspended === true,
+            isRunAboutToEnd: more.isAboutToEnd === true,
+          },
+        },
         { ...slotsSeen(status, time.now), ...more },
         { ...due(status), ...time },
       ];
@@ -175,6 +183,6 @@ export function queuedCases<Event>(plan: Objects["plan"], due: (status: JobStatu
     "the run is suspended": at(0, { isSuspended: true }),
     "the run is about to end": at(0, { isAboutToEnd: true }),
     "the run is ending": (status: JobStatus) =>
-      [{ plan, pass: { ending } }, cancel, slotsSeen(status), due(status)] as const,
+      [{ plan, context: { runStop: ending } }, cancel, slotsSeen(status), due(status)] as const,
   };
 }

@@ -1,23 +1,17 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { jobMatrixObservers, type MatrixSeen, matrixSeen } from "#controllers/workflow-run/job/observe-matrix.ts";
+import type { JobContext } from "#controllers/workflow-run/job/context.ts";
+import { jobMatrixObservers } from "#controllers/workflow-run/job/observe-matrix.ts";
 import { type JobMatrixEvent, jobMatrixMachine } from "#machines/job-matrix/machine.ts";
 import { job, step } from "../arrangements/workflow-stage.ts";
 import { satisfied, sentByRetry, waitingCases } from "./job-cases.ts";
-import { type Case, containing, ending, inPhases, jobSeen, now, type Objects, planWith } from "./job-objects.ts";
+import { type Case, containing, ending, inPhases, jobContextOf, now, type Objects, planWith } from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";
 
 const build = job([step("test"), step("package")], { strategy: { matrix: { n: [1, 2] } } });
 const plan = planWith(build);
 const resolved = { type: "MATRIX_RESOLVED", instances: 2, now } as const;
 const size = 2 * ('{"n":1}'.length + 3 * 256);
-const phases = inPhases<JobStatus, Objects, JobMatrixEvent, MatrixSeen>;
-
-function see(status: JobStatus, objects: Objects): MatrixSeen {
-  const seen = jobSeen(status, objects);
-  const { strategy } = seen.context.job;
-  if (strategy === undefined) throw new RangeError("the job has no matrix");
-  return matrixSeen(seen, strategy);
-}
+const phases = inPhases<JobStatus, Objects, JobMatrixEvent, JobContext>;
 
 function second(
   phase: JobStatus["phase"],
@@ -47,7 +41,7 @@ const outputs = { a: "2", b: "1", c: "" };
 
 testObservers("job-matrix", {
   inputs: observed(jobMatrixMachine, jobMatrixObservers, {
-    ...phases(["Waiting"], see, {
+    ...phases(["Waiting"], jobContextOf, {
       ...waitingCases(build, resolved),
       "the instances just fit": [{ plan, bytesLeft: size }, ...satisfied, resolved],
       "the instances do not fit": [
@@ -62,7 +56,7 @@ testObservers("job-matrix", {
         { type: "CANNOT_START", reason: "ExpressionFailed", message: containing("matrix: "), now },
       ],
     }),
-    ...phases(["Running"], see, {
+    ...phases(["Running"], jobContextOf, {
       "the instances are not listed yet": [{ plan }],
       "an instance is running": second("Running", {}),
       "an instance failed with fail-fast": firstFailed(true, 1),
@@ -71,7 +65,7 @@ testObservers("job-matrix", {
       "the instances succeeded": second("Succeeded", { outputs }),
       "the outputs do not fit": second("Succeeded", {}, { bytesLeft: 0 }),
       "an instance failed": second("Failed", { outputs }),
-      "the run is ending": second("Cancelled", { outputs, ending }, { pass: { ending } }),
+      "the run is ending": second("Cancelled", { outputs, ending }, { context: { runStop: ending } }),
     }),
   }),
   sentBy: sentByRetry,

@@ -4,11 +4,11 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { type JobContext, jobContext } from "#controllers/workflow-run/job/context.ts";
-import { matrixSeen, requestToInstances } from "#controllers/workflow-run/job/observe-matrix.ts";
-import type { JobPassContext, JobSeen } from "#controllers/workflow-run/job/observe-start.ts";
-import type { Found, Seen } from "#controllers/workflow-run/run/observed-state.ts";
-import { Budget, maxStatusBytes } from "#controllers/workflow-run/status/budget.ts";
+import { advanceMatrixJob } from "#controllers/workflow-run/job/advance.ts";
+import { type JobContext, storedJobContext } from "#controllers/workflow-run/job/context.ts";
+import type { Found, ObservedState } from "#controllers/workflow-run/run/context.ts";
+import { freeBytes } from "#controllers/workflow-run/status/budget.ts";
+import { passTime } from "#kube/pass-time.ts";
 import { seenOf } from "#test/support/large-workflows.ts";
 import { parseTime } from "#util/time.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
@@ -48,9 +48,10 @@ export interface Objects {
   /** By default, the dependencies have succeeded. */
   readonly jobs?: Readonly<Record<string, JobStatus>>;
   readonly workspace?: "Lost" | "foreign" | "absent" | "refused";
-  readonly seen?: Partial<Seen>;
+  readonly seen?: Partial<ObservedState>;
   readonly context?: Partial<JobContext>;
-  readonly pass?: Partial<JobPassContext>;
+  /** The job in the API server, if it has changed since it was stored. */
+  readonly stored?: JobStatus | undefined;
   /** The number of bytes by which the status may still grow. */
   readonly bytesLeft?: number;
 }
@@ -65,12 +66,12 @@ export function ownedRun(name: string, status?: Run["status"], spec: Partial<Run
   };
 }
 
-export function jobSeen(status: JobStatus, objects: Objects): JobSeen {
+export function jobContextOf(status: JobStatus, objects: Objects): JobContext {
   const { plan, id = "build", workspace = "Bound", bytesLeft } = objects;
   const done = { phase: "Succeeded" } as const;
   const jobs: Record<string, JobStatus> = { root: done, left: done, right: done, [id]: status, ...objects.jobs };
   const name = workspaceName(status);
-  const seen: Seen = {
+  const seen: ObservedState = {
     ...empty,
     run: { ...owner, status: { phase: "Running", jobs, ...objects.run } },
     source: { kind: "plan", compiled: plan, inputs: {} },
@@ -92,23 +93,18 @@ export function jobSeen(status: JobStatus, objects: Objects): JobSeen {
     refused: new Map(workspace === "refused" ? [[name, "no quota"]] : []),
     ...objects.seen,
   };
-  const context = plan.ok && jobContext(seen, plan.plan, id, objects.context?.now ?? now);
+  const runContext = { ...seen, ...passTime(objects.context?.now ?? now) };
+  const context = storedJobContext(runContext, id);
   if (!context) throw new RangeError(`there is no job ${id}: ${JSON.stringify(plan)}`);
-  const budget = new Budget(undefined);
-  if (bytesLeft !== undefined) budget.take(maxStatusBytes - "{}".length - bytesLeft);
-  const matrix = plan.ok && context.instance && jobs.build && jobContext(seen, plan.plan, "build", now);
-  const strategy = context.job.strategy;
+  const matrix = context.instance && jobs.build && storedJobContext(runContext, "build");
   return {
-    context: { ...context, ...objects.context },
-    stored: status,
-    ending:
-      matrix && strategy
-        ? requestToInstances(matrixSeen({ context: matrix, ending: undefined, budget }, strategy))
-        : undefined,
-    slots,
-    backlog: { inTransit: 0, waitingForSlot: new Map() },
-    budget,
-    ...objects.pass,
+    ...context,
+    ...(matrix && { matrixStop: advanceMatrixJob(matrix).effects[0]?.request }),
+    ...(bytesLeft !== undefined && { runBudget: context.runBudget.minus(freeBytes(seen.run.status) - bytesLeft) }),
+    ...("stored" in objects && {
+      run: { ...owner, status: { phase: "Running", jobs: objects.stored ? { [id]: objects.stored } : {} } },
+    }),
+    ...objects.context,
   };
 }
 

@@ -1,8 +1,7 @@
 import { expect } from "vitest";
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { batchChild } from "#controllers/workflow-run/job/batch.ts";
-import { workflowRunChild } from "#controllers/workflow-run/job/call.ts";
-import { type CallSeen, jobWorkflowObservers } from "#controllers/workflow-run/job/observe-call.ts";
+import type { JobContext } from "#controllers/workflow-run/job/context.ts";
+import { jobWorkflowObservers } from "#controllers/workflow-run/job/observe-call.ts";
 import { type JobWorkflowEvent, jobWorkflowMachine } from "#machines/job-workflow/machine.ts";
 import { timestamp } from "#util/time.ts";
 import { childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
@@ -16,7 +15,17 @@ import {
   slotsSeen,
   waitingCases,
 } from "./job-cases.ts";
-import { containing, ending, inPhases, invalid, jobSeen, now, type Objects, owner, planWith } from "./job-objects.ts";
+import {
+  containing,
+  ending,
+  inPhases,
+  invalid,
+  jobContextOf,
+  now,
+  type Objects,
+  owner,
+  planWith,
+} from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";
 
 const build = { uses: "inner" };
@@ -31,11 +40,7 @@ const missing = { type: "CHILD_MISSING", now } as const;
 const startTime = timestamp(now - 5000);
 const outputs = { version: "1" };
 
-const phases = inPhases<JobStatus, Objects, JobWorkflowEvent, CallSeen>;
-const see = (status: JobStatus, objects: Objects): CallSeen => ({
-  ...jobSeen(status, objects),
-  kind: objects === batch ? batchChild : workflowRunChild,
-});
+const phases = inPhases<JobStatus, Objects, JobWorkflowEvent, JobContext>;
 const nameOf = ({ attempt = 1, collision = 0 }: JobStatus, more = 0) =>
   childWorkflowRunNameOf({ owner, job: "build", jobAttempt: attempt, collision: collision + more });
 
@@ -43,13 +48,13 @@ function child({ workflowRunName: name = "" }: JobStatus, status: WorkflowRunSta
   const object = { metadata: { name, uid: "child", creationTimestamp: startTime }, spec: {}, status };
   return {
     plan,
-    seen: { children: new Map([[name, { kind: "owned", object }]]), sightings: new Map([["child", now - ageMs]]) },
+    seen: { children: new Map([[name, { kind: "owned", object }]]), firstSeenTimes: new Map([["child", now - ageMs]]) },
   };
 }
 
 testObservers("job-workflow", {
   inputs: observed(jobWorkflowMachine, jobWorkflowObservers, {
-    ...phases(["Waiting"], see, {
+    ...phases(["Waiting"], jobContextOf, {
       ...waitingCases(build, resolved),
       ...instanceCases(build, resolved),
       ...groupCases(build, resolved),
@@ -61,7 +66,7 @@ testObservers("job-workflow", {
         { type: "CANNOT_START", reason: "ExpressionFailed", message: containing('with "x"'), now },
       ],
     }),
-    ...phases(["Queued"], see, {
+    ...phases(["Queued"], jobContextOf, {
       ...queuedCases(plan, (status) => ({ type: "DUE" as const, workflowRunName: nameOf(status), now })),
       "the Runtime is missing": (status) => [
         batch,
@@ -70,10 +75,10 @@ testObservers("job-workflow", {
         { type: "DUE", batchName: nameOf(status), now },
       ],
     }),
-    ...phases(["Running", "Stopping"], see, {
-      "the child was just requested": [{ plan, pass: { stored: undefined } }],
+    ...phases(["Running", "Stopping"], jobContextOf, {
+      "the child was just requested": [{ plan, stored: undefined }],
       "the child is missing": [{ plan }, missing],
-      "the run is ending": [{ plan, pass: { ending } }, missing, cancel],
+      "the run is ending": [{ plan, context: { runStop: ending } }, missing, cancel],
       "the child is rejected": ({ workflowRunName = "" }) => [
         { plan, seen: { refused: new Map([[workflowRunName, "no quota"]]) } },
         missing,

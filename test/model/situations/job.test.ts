@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { cancelFacts } from "#controllers/workflow-run/job/observe-start.ts";
-import { jobObservers, type StepsSeen, stepsSeen } from "#controllers/workflow-run/job/observe-steps.ts";
+import type { JobContext } from "#controllers/workflow-run/job/context.ts";
+import { jobObservers } from "#controllers/workflow-run/job/observe-steps.ts";
+import { cancelFacts } from "#controllers/workflow-run/job/observe-stop.ts";
 import { type JobEvent, jobMachine } from "#machines/job/machine.ts";
 import { parseTime } from "#util/time.ts";
 import { artifact, job, step } from "../arrangements/workflow-stage.ts";
@@ -21,7 +22,7 @@ import {
   ending,
   inPhases,
   invalid,
-  jobSeen,
+  jobContextOf,
   now,
   type Objects,
   ownedRun,
@@ -46,8 +47,7 @@ const retry = { retry: expect.objectContaining({ attempts: 10 }), isEnding: fals
 const resolved = { type: "INPUTS_RESOLVED", steps: ["test", "package"], now } as const;
 const due = { type: "DUE", now } as const;
 
-const phases = inPhases<JobStatus, Objects, JobEvent, StepsSeen>;
-const see = (status: JobStatus, objects: Objects) => stepsSeen(jobSeen(status, objects), status);
+const phases = inPhases<JobStatus, Objects, JobEvent, JobContext>;
 const some = ({ steps = [] }: JobStatus, ...wanted: string[]) =>
   steps.some(({ phase, continued }) => wanted.includes(continued ? "Succeeded" : phase));
 const isActive = (status: JobStatus) => some(status, "Running", "Suspended", "Stopping");
@@ -95,7 +95,7 @@ const unavailable =
 const requestedNow =
   (stored: (status: JobStatus) => JobStatus | undefined) =>
   (status: JobStatus): Case<Objects, JobEvent> => [
-    { plan, workspace: "absent", pass: { stored: stored(status) } },
+    { plan, workspace: "absent", stored: stored(status) },
     slotsSeen(status),
     due,
   ];
@@ -116,11 +116,9 @@ const stoppingFor =
   (status: JobStatus): Case<Objects, JobEvent> => {
     const time = { now: (parseTime(status.stopTime) ?? now) + ms };
     const parent = stoppingParent(status, true, time.now);
-    const cleansUp =
-      Number(parent.cleanupUsedMs) < 300_000 && some(status, "Succeeded", "Failed", "Cancelled") && isOpen(status);
     return [
       { plan, context: time },
-      !isActive(status) && { type: "STEPS_ENDED", stopping: [parent], ...(!cleansUp && { outputs }), ...time },
+      !isActive(status) && { type: "STEPS_ENDED", stopping: [parent], outputs, ...time },
       { ...suspension(false), ...time },
     ];
   };
@@ -130,14 +128,14 @@ const outputError = (status: JobStatus, reason: string) =>
 
 testObservers("job", {
   inputs: observed(jobMachine, jobObservers, {
-    ...phases(["Waiting"], see, {
+    ...phases(["Waiting"], jobContextOf, {
       ...waitingCases(build, resolved),
       ...instanceCases(build, resolved),
       ...groupCases(build, resolved),
       "started jobs are waiting": [
         {
           plan,
-          pass: {
+          context: {
             backlog: {
               inTransit: 26,
               waitingForSlot: new Map([
@@ -182,25 +180,25 @@ testObservers("job", {
         { type: "CANNOT_START", reason: "ArtifactStoreMismatch", message: containing("bash"), now },
       ],
     }),
-    ...phases(["Queued"], see, {
+    ...phases(["Queued"], jobContextOf, {
       ...queuedCases(plan, () => due),
       "the job is not stored yet": requestedNow(() => undefined),
       "the workspace was just requested": requestedNow(({ steps: _, ...status }) => status),
       "the workspace was just renamed": requestedNow((status) => ({ ...status, collision: 50 })),
       "the attempt has just begun": requestedNow((status) => ({ ...status, attempt: 0 })),
     }),
-    ...phases(["Queued", "Running", "Suspended"], see, {
+    ...phases(["Queued", "Running", "Suspended"], jobContextOf, {
       "the Pod is lost": unavailable("Lost"),
       "the Pod is lost after a claim, with attempts left": unavailable("Lost", { isClaimed: true, mayRetry: true }),
       "the workspace is missing": unavailable("absent"),
       "the workspace is rejected": unavailable("refused"),
       "the workspace has another owner": unavailable("foreign"),
     }),
-    ...phases(["Running", "Suspended"], see, {
+    ...phases(["Running", "Suspended"], jobContextOf, {
       "the timeout is near": after(29_999),
       "the timeout is reached": after(30_000),
       "the run is ending": (status) => [
-        { plan: retrying, pass: { ending } },
+        { plan: retrying, context: { runStop: ending } },
         cancel,
         finished(status, { outputs, ...retry, isEnding: true }),
       ],
@@ -213,7 +211,7 @@ testObservers("job", {
         finished(status, { ...outputError(status, "OutputsTooLarge") }),
       ],
     }),
-    ...phases(["Stopping"], see, {
+    ...phases(["Stopping"], jobContextOf, {
       "the cleanup deadline is near": stoppingFor(299_999),
       "the cleanup deadline is reached": stoppingFor(300_000),
       "the files of a suspended run are lost, with attempts left": (status) => [
@@ -232,14 +230,14 @@ test.each([
   ["always() && fromJSON('{')", { checksStatus: true }],
   ["true", { checksStatus: false }],
 ])("CANCEL reports if: %s when the run allows cleanup jobs", (condition, facts) => {
-  const { context } = jobSeen({ phase: "Running" }, { plan: planWith({ ...build, if: condition }) });
+  const context = jobContextOf({ phase: "Running" }, { plan: planWith({ ...build, if: condition }) });
   const otherRequest = { reason: "InstanceFailed", message: "fail-fast" } as const;
-  expect(cancelFacts(context, { ...ending, hasCleanupJobs: true }, otherRequest)).toEqual({
+  expect(cancelFacts({ ...context, runStop: { ...ending, hasCleanupJobs: true }, matrixStop: otherRequest })).toEqual({
     ...ending,
     allowsCleanup: true,
     ...facts,
     otherRequest,
   });
-  expect(cancelFacts(context, ending, otherRequest)).toEqual(ending);
-  expect(cancelFacts(context, undefined, otherRequest)).toEqual(otherRequest);
+  expect(cancelFacts({ ...context, runStop: ending, matrixStop: otherRequest })).toEqual(ending);
+  expect(cancelFacts({ ...context, runStop: undefined, matrixStop: otherRequest })).toEqual(otherRequest);
 });

@@ -48,8 +48,8 @@ export function observed<M extends AnyStateMachine, Seen>(
     const reported = [...reportedEvents(machine, snapshot as SnapshotFrom<M>, observers, built.seen, writer)];
     const where = `${name}, with the status ${JSON.stringify(status)}`;
     expect(byType(reported), where).toEqual(byType(built.reports.filter(({ type }) => handled.has(type))));
-    // Observers use up the status budget, so they need new objects.
-    const taken = nextEvent(machine, snapshot as SnapshotFrom<M>, observers, (situation(status) ?? built).seen, writer);
+    // Observers are pure, so the same objects give the same events again.
+    const taken = nextEvent(machine, snapshot as SnapshotFrom<M>, observers, built.seen, writer);
     expect(taken?.type, where).toBe(reported.find((event) => mustTake(oracle, status, event))?.type);
     return taken;
   });

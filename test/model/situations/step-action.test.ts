@@ -1,6 +1,6 @@
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { actionSeen } from "#controllers/workflow-run/step/action.ts";
-import { type ActionSeen, stepActionObservers } from "#controllers/workflow-run/step/observe-action.ts";
+import type { StepContext } from "#controllers/workflow-run/step/context.ts";
+import { stepActionObservers } from "#controllers/workflow-run/step/observe-action.ts";
 import { type StepActionEvent, stepActionMachine } from "#machines/step-action/machine.ts";
 import type { StoppingParent } from "#machines/work/cleanup.ts";
 import type { ActionWork } from "#workflows/plan.ts";
@@ -9,8 +9,8 @@ import { observed, testObservers } from "./situations.ts";
 import {
   cancelAfter,
   type StepObjects,
+  stepContextOf,
   stepPlan,
-  stepSeen,
   stoppedAgo,
   stopping,
   stoppingJob,
@@ -21,24 +21,17 @@ const plan = stepPlan({ uses: "build" });
 const cleanup = stepPlan({ uses: "build", if: "always()" });
 const limited = stepPlan({ uses: "build", timeout: "30s", "continue-on-error": true });
 const end = { outputs: { version: "1" }, now };
-const phases = inPhases<StepStatus, StepObjects, StepActionEvent, ActionSeen>;
-
-function see(status: StepStatus, objects: StepObjects): ActionSeen {
-  const seen = stepSeen(status, objects);
-  return actionSeen(seen, seen.plan.work as ActionWork, status);
-}
+const phases = inPhases<StepStatus, StepObjects, StepActionEvent, StepContext<ActionWork>>;
 
 const some = ({ steps = [] }: StepStatus, ...wanted: string[]) => steps.some(({ phase }) => wanted.includes(phase));
 const finished = (status: StepStatus, more = {}): StepActionEvent | false =>
   !some(status, "Running", "Waiting") && { type: "STEPS_FINISHED", ...end, ...more };
 
-const hasOwnCleanup = (status: StepStatus) =>
-  status.reason === "Timeout" && some(status, "Succeeded", "Failed", "Cancelled");
-const ended = (status: StepStatus, cleansUp: boolean, parents: StoppingParent[]): StepActionEvent | false =>
+const ended = (status: StepStatus, parents: StoppingParent[]): StepActionEvent | false =>
   !some(status, "Running") && {
     type: "STEPS_ENDED",
     stopping: parents,
-    ...(cleansUp && some(status, "Waiting") ? { now } : end),
+    ...end,
   };
 
 const after =
@@ -57,10 +50,10 @@ testObservers("step-action", {
   inputs: observed(stepActionMachine, stepActionObservers, {
     ...phases(
       ["Waiting"],
-      see,
+      stepContextOf,
       turnCases({ uses: "build" }, { type: "DUE", steps: ["test", "package"], now } as const),
     ),
-    ...phases(["Running"], see, {
+    ...phases(["Running"], stepContextOf, {
       "the timeout is near": after(29_999),
       "the timeout is reached": after(30_000),
       "the job is stopping": (status) => [{ plan, job: stopping }, finished(status), cancelAfter(0, false)],
@@ -86,22 +79,18 @@ testObservers("step-action", {
           },
       ],
     }),
-    ...phases(["Stopping"], see, {
-      "the job continues": (status) => [
-        { plan },
-        ended(status, hasOwnCleanup(status), [stoppingParent(status)]),
-        suspension(false),
-      ],
+    ...phases(["Stopping"], stepContextOf, {
+      "the job continues": (status) => [{ plan }, ended(status, [stoppingParent(status)]), suspension(false)],
       "the job cleans up in a suspended run": (status) => [
         { plan, job: stopping, context: { isSuspended: true } },
         status.reason === "Timeout"
-          ? ended(status, hasOwnCleanup(status), [stoppingJob("Stopping"), stoppingParent(status)])
-          : ended(status, true, [stoppingJob("Stopping")]),
+          ? ended(status, [stoppingJob("Stopping"), stoppingParent(status)])
+          : ended(status, [stoppingJob("Stopping")]),
         suspension(true),
       ],
       "the files are lost": (status) => [
         { plan, workspace: "Lost" },
-        ended(status, false, [stoppingParent(status, false)]),
+        ended(status, [stoppingParent(status, false)]),
         suspension(false),
       ],
     }),

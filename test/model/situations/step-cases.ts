@@ -1,14 +1,11 @@
-import { expect } from "vitest";
 import type { StepSpec } from "#api/kinds/job.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
-import { observeStopping } from "#controllers/workflow-run/step/cleanup.ts";
-import type { Chain } from "#controllers/workflow-run/step/context.ts";
-import type { StepSeen } from "#controllers/workflow-run/step/observe-start.ts";
-import { jobStepList } from "#controllers/workflow-run/step/scope.ts";
+import { findStep, type StepContext } from "#controllers/workflow-run/step/context.ts";
 import type { TurnEvent } from "#machines/step/start.ts";
 import { timestamp } from "#util/time.ts";
+import type { StepPlan } from "#workflows/plan.ts";
 import { job, step } from "../arrangements/workflow-stage.ts";
-import { type Case, containing, ending, jobSeen, now, type Objects, planWith } from "./job-objects.ts";
+import { type Case, containing, ending, jobContextOf, now, type Objects, planWith } from "./job-objects.ts";
 
 /** The objects around the second step of a job. */
 export interface StepObjects extends Objects {
@@ -17,7 +14,6 @@ export interface StepObjects extends Objects {
   /** The first step. By default, it has succeeded without leaving files. */
   readonly first?: Partial<StepStatus>;
   readonly job?: Partial<JobStatus>;
-  readonly chain?: Partial<Chain>;
 }
 
 export const stopping = { phase: "Stopping", ...ending, stopTime: timestamp(now) } as const;
@@ -38,31 +34,15 @@ export const stepPlan = (subject: StepSpec) =>
     outputs: { version: { value: "1" } },
   });
 
-export function stepSeen(subject: StepStatus, objects: StepObjects): StepSeen {
+export function stepContextOf<Work = StepPlan["work"]>(subject: StepStatus, objects: StepObjects): StepContext<Work> {
   const steps: StepStatus[] = [
     { name: "first", phase: "Succeeded", ...objects.first },
     { ...subject, name: objects.planned ?? "step" },
   ];
   const status: JobStatus = { phase: "Running", attempt: 1, steps, ...objects.job };
-  const { context, budget } = jobSeen(status, objects);
-  const stepList = jobStepList(context, status);
-  const plan = stepList.plans.find(({ name }) => name === (objects.planned ?? "step"));
-  if (plan === undefined) throw new RangeError("the job has no step named step");
-  const advance = () => expect.unreachable("observers do not advance steps");
-  return {
-    chain: {
-      context,
-      job: status,
-      stored: steps,
-      stopping: observeStopping(context, status),
-      isAboutToEnd: false,
-      budget,
-      advance,
-      ...objects.chain,
-    },
-    stepList,
-    plan,
-  };
+  const context = findStep(jobContextOf(status, objects), objects.planned ?? "step");
+  if (context === undefined) throw new RangeError("the job has no step named step");
+  return context as StepContext<Work>;
 }
 
 const facts = {
@@ -91,7 +71,7 @@ export function turnCases<Event>(subject: StepSpec, due: Event): Record<string, 
   return {
     "the step is due": reports({ value: true }, {}),
     "the run is suspended": reports({ value: true, isSuspended: true }, { context: { isSuspended: true } }),
-    "the job is about to end": reports({ value: true, isAboutToEnd: true }, { chain: { isAboutToEnd: true } }),
+    "the job is about to end": reports({ value: true, isAboutToEnd: true }, { context: { isRunAboutToEnd: true } }),
     "an earlier step failed": reports({ value: false, failedStep: "first" }, { first: { phase: "Failed" } }),
     "the job is stopping": reports({ ...cleanup, value: false }, { job: stopping }),
     "the cleanup deadline is reached": reports(

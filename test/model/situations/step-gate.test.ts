@@ -1,27 +1,23 @@
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { type GateSeen, stepGateObservers } from "#controllers/workflow-run/step/observe-gate.ts";
+import type { StepContext } from "#controllers/workflow-run/step/context.ts";
+import { stepGateObservers } from "#controllers/workflow-run/step/observe-gate.ts";
 import { type StepGateEvent, stepGateMachine } from "#machines/step-gate/machine.ts";
 import { timestamp } from "#util/time.ts";
 import type { GateWork } from "#workflows/plan.ts";
 import { containing, inPhases, invalid, now } from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";
-import { type StepObjects, stepPlan, stepSeen, stopping, turn, turnCases } from "./step-cases.ts";
+import { type StepObjects, stepContextOf, stepPlan, stopping, turn, turnCases } from "./step-cases.ts";
 
 const plan = stepPlan({ suspend: { duration: "10s", message: "Deploy?", outputs: { ok: { default: "yes" } } } });
 const noDefault = stepPlan({ suspend: { duration: "10s", outputs: { ok: {} } } });
 const due = { type: "DUE", now } as const;
 const gateTurn = { ...turn, isGate: true };
 const deadline = { now: now + 10_000 };
-const phases = inPhases<StepStatus, StepObjects, StepGateEvent, GateSeen>;
-
-function see(status: StepStatus, objects: StepObjects): GateSeen {
-  const seen = stepSeen(status, objects);
-  return { ...seen, work: seen.plan.work as GateWork };
-}
+const phases = inPhases<StepStatus, StepObjects, StepGateEvent, StepContext<GateWork>>;
 
 testObservers("step-gate", {
   inputs: observed(stepGateMachine, stepGateObservers, {
-    ...phases(["Waiting"], see, {
+    ...phases(["Waiting"], stepContextOf, {
       ...turnCases({ suspend: {} }, due),
       "the gate has a duration": [
         { plan },
@@ -49,7 +45,7 @@ testObservers("step-gate", {
         { type: "CANNOT_START", reason: "ExpressionFailed", message: containing("message: "), now },
       ],
     }),
-    ...phases(["Suspended"], see, {
+    ...phases(["Suspended"], stepContextOf, {
       "the job is stopping": [
         { plan, job: stopping },
         { type: "CANCEL", now },

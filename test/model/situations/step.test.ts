@@ -1,7 +1,7 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
-import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { maxJobArtifacts } from "#api/kinds/workflow-run.ts";
-import { type StepContext, scriptSeen, stepObservers } from "#controllers/workflow-run/step/observe-script.ts";
+import { maxJobArtifacts, type StepStatus } from "#api/kinds/workflow-run.ts";
+import type { StepContext } from "#controllers/workflow-run/step/context.ts";
+import { stepObservers } from "#controllers/workflow-run/step/observe-script.ts";
 import { type StepEvent, stepMachine } from "#machines/step/machine.ts";
 import { timestamp } from "#util/time.ts";
 import { childRunNameOf } from "#workflows/child-run.ts";
@@ -12,8 +12,8 @@ import { observed, testObservers } from "./situations.ts";
 import {
   cancelAfter,
   type StepObjects,
+  stepContextOf,
   stepPlan,
-  stepSeen,
   stoppedAgo,
   stopping,
   turn,
@@ -28,9 +28,8 @@ const github = compiled({
   jobs: { build: job([{ id: "step", github: { step: { run: "true" }, post: true } }], { github: {} }) },
 });
 const phases = inPhases<StepStatus, StepObjects, StepEvent, StepContext>;
-const see = (status: StepStatus, objects: StepObjects) => scriptSeen(stepSeen(status, objects), status);
 
-const subject = stepSeen({ name: "step", phase: "Waiting" }, { plan }).plan;
+const subject = stepContextOf({ name: "step", phase: "Waiting" }, { plan }).step;
 const nameAt = (collision: number) => childRunNameOf({ owner, job: "build", step: subject, jobAttempt: 1, collision });
 const due = { type: "DUE", runName: nameAt(0), now } as const;
 const missing = { type: "CHILD_MISSING", now } as const;
@@ -52,7 +51,7 @@ const run =
       plan,
       seen: {
         runs: new Map([[runName, ownedRun(runName, status, spec)]]),
-        sightings: new Map([["child", now - ageMs]]),
+        firstSeenTimes: new Map([["child", now - ageMs]]),
       },
       ...more,
     },
@@ -65,7 +64,7 @@ const result = (report: object) => ({ [resultOutput]: JSON.stringify(report) });
 
 testObservers("step", {
   inputs: observed(stepMachine, stepObservers, {
-    ...phases(["Waiting"], see, {
+    ...phases(["Waiting"], stepContextOf, {
       ...turnCases({ run: "true" }, due),
       "the workspace is being created": [{ plan, workspace: "absent" }, turn, due],
       "the used workspace was deleted": [{ plan, ...filesLost, workspace: "absent" }, turn],
@@ -81,9 +80,11 @@ testObservers("step", {
         { type: "CANNOT_START", reason: "ArtifactMissing", message: containing("dist"), now },
       ],
     }),
-    ...phases(["Running", "Stopping"], see, {
-      "the Run was just requested": [{ plan, ...filesLost, job: stopping, chain: { stored: undefined } }],
-      "the Run was just renamed": (status) => [{ plan, chain: { stored: [{ ...status, runName: "old" }] } }],
+    ...phases(["Running", "Stopping"], stepContextOf, {
+      "the Run was just requested": [{ plan, ...filesLost, job: stopping, stored: undefined }],
+      "the Run was just renamed": (status) => [
+        { plan, stored: { phase: "Running", steps: [{ ...status, name: "step", runName: "old" }] } },
+      ],
       "the Run is missing": [{ plan, workspace: "Lost" }, missing],
       "the Run is missing, and the files are lost": (status) => [
         { plan, ...filesLost },

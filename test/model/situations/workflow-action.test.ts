@@ -4,10 +4,10 @@ import { annotations } from "#api/labels.ts";
 import { targetObservers } from "#controllers/workflow-action/observe-target.ts";
 import { rejectionOf } from "#controllers/workflow-action/rejection.ts";
 import { archiveObservers } from "#controllers/workflow-restore/observe-archive.ts";
-import { drain } from "#controllers/workflow-run/actions/drain.ts";
+import { applyActions } from "#controllers/workflow-run/actions/apply.ts";
 import { requestObservers } from "#controllers/workflow-run/actions/observe-request.ts";
 import { type ActionRequest, requestOf } from "#controllers/workflow-run/actions/request.ts";
-import { Budget } from "#controllers/workflow-run/status/budget.ts";
+import { freeBytes, freeBytesForInputs } from "#controllers/workflow-run/status/budget.ts";
 import { workflowActionMachine } from "#machines/workflow-action/machine.ts";
 import { restoreWorkflowRun } from "#machines/workflow-run/machine.ts";
 import { timestamp } from "#util/time.ts";
@@ -26,29 +26,27 @@ const actionOf = (spec: RequestCase["spec"], uid?: string) => ({
 });
 
 function requestIn({ status, spec, isNested, lostWorkflow }: RequestCase): ActionRequest {
-  return requestOf(actionOf(spec), {
-    run: {
-      metadata: { ...metadata, ...(isNested && { ownerReferences }) },
-      spec: { workflowRef: { name: "ci" } },
-      status,
+  return requestOf(
+    actionOf(spec),
+    {
+      run: {
+        metadata: { ...metadata, ...(isNested && { ownerReferences }) },
+        spec: { workflowRef: { name: "ci" } },
+        status,
+      },
+      ...(!lostWorkflow && { plan }),
+      now,
     },
-    snapshot: restoreWorkflowRun(status),
-    ...(!lostWorkflow && { plan }),
-    isGraphUnavailable: false,
-    waitingBelow: () => [],
-    runUids: new Set(),
-    outputsSoFar: () => ({}),
-    budget: new Budget(status),
-    now,
-  });
+    restoreWorkflowRun(status),
+  );
 }
 
 const requests = Object.entries(requestCases).flatMap(([name, each]) => {
   const seen = requestIn(each);
   const reports = [requestSeen(each), ...each.reports].map((event) => ({
     ...event,
-    ...("freeBytes" in event && { freeBytes: seen.budget.left }),
-    ...("addedBytes" in event && { addedBytes: expect.any(Number), freeBytes: seen.budget.leftForInputs }),
+    ...("freeBytes" in event && { freeBytes: freeBytes(seen.snapshot.context.status) }),
+    ...("addedBytes" in event && { addedBytes: expect.any(Number), freeBytes: freeBytesForInputs(each.status) }),
   }));
   return observed(workflowActionMachine, requestObservers, { [name]: () => ({ seen, reports }) });
 });
@@ -158,8 +156,8 @@ test.each(targets)("the result for %s", (_name, seen, _facts, message) => {
 
 test.each(Object.entries(requestCases))("%s changes the run unless the statechart rejects it", (_, each) => {
   const request = requestIn(each);
-  const { snapshot, answers } = drain(request.snapshot, [request.action], request);
-  expect(answers).toMatchObject([
+  const { snapshot, results } = applyActions(request.snapshot, [request.action], request);
+  expect(results).toMatchObject([
     each.rejection ? { outcome: "Failed", message: each.rejection } : { outcome: "Succeeded" },
   ]);
   expect(snapshot === request.snapshot).toBe(each.rejection !== undefined);
@@ -171,6 +169,6 @@ test.each([
   ["abcdef", "WorkflowRuns a, b, c, d, e and 1 more are waiting"],
 ])("a rejected Resume names the nested runs %s", (names, hint) => {
   const request = requestIn({ status: { phase: "Running" }, spec: { action: "Resume" }, reports: [] });
-  const { answers } = drain(request.snapshot, [request.action], { ...request, waitingBelow: () => [...names] });
-  expect(answers).toMatchObject([{ outcome: "Failed", message: expect.stringContaining(hint) }]);
+  const { results } = applyActions(request.snapshot, [request.action], { ...request, waitingBelow: () => [...names] });
+  expect(results).toMatchObject([{ outcome: "Failed", message: expect.stringContaining(hint) }]);
 });

@@ -3,23 +3,23 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { JobStatus, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import type { Found, Source } from "#controllers/workflow-run/run/observed-state.ts";
+import type { Found, RunContext, Source } from "#controllers/workflow-run/run/context.ts";
 import {
   endingObservers,
   observeEnding,
-  type RunSeen,
   specObservers,
   workflowRunObservers,
 } from "#controllers/workflow-run/run/observers.ts";
 import { passTime } from "#kube/pass-time.ts";
 import { type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import type { WorkflowRunFields } from "#machines/workflow-run/status.ts";
+import { seenOf } from "#test/support/large-workflows.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { at } from "../samples/samples.ts";
 import { observed, type Situation, testObservers } from "./situations.ts";
 
-type RunSituation = Situation<typeof workflowRunMachine, RunSeen>;
+type RunSituation = Situation<typeof workflowRunMachine, RunContext>;
 type Reports = (status: WorkflowRunFields) => (WorkflowRunEvent | false)[];
 
 const now = at(1);
@@ -36,16 +36,14 @@ const runWith = (spec: WorkflowRunSpec) => ({
   metadata: { name: "ci", uid: "u", labels: { [labels.job]: "call" } },
   spec,
 });
-const plain: RunSeen = {
-  run: runWith({}),
+const plain: RunContext = {
+  ...seenOf(runWith({})),
   source: graph(),
-  workspaces: new Map(),
-  honoursDeprecated: true,
   ...passTime(now),
 };
 const soFar = ({ jobs }: WorkflowRunFields) => jobs && { outputs };
 
-function situation(seen: Partial<RunSeen>, reports: Reports = () => []): RunSituation {
+function situation(seen: Partial<RunContext>, reports: Reports = () => []): RunSituation {
   return (status) => ({ seen: { ...plain, ...seen }, reports: reports(status).filter((event) => event !== false) });
 }
 
@@ -56,10 +54,10 @@ const spec = {
     { type: "SPEC_SUSPEND", startupOnly: false, now },
   ]),
   "spec.suspend applies only at the start": situation(
-    { run: runWith({ suspend: true }), honoursDeprecated: false },
+    { run: runWith({ suspend: true }), honorsDeprecated: false },
     () => [{ type: "SPEC_SUSPEND", startupOnly: true, now }],
   ),
-  "spec.shutdown is ignored": situation({ run: runWith({ shutdown: "Stop" }), honoursDeprecated: false }),
+  "spec.shutdown is ignored": situation({ run: runWith({ shutdown: "Stop" }), honorsDeprecated: false }),
   "spec.shutdown is Stop": situation({ run: runWith({ shutdown: "Stop" }) }, (status) => [
     specResume,
     status.observedSpecShutdown !== "Stop" && {
@@ -128,7 +126,7 @@ const invalid = { type: "INVALID", reason: "InvalidWorkflow", now } as const;
  * @param waits the explanation for each job whose workspace cannot be placed
  */
 function started(
-  seen: Partial<RunSeen>,
+  seen: Partial<RunContext>,
   success: WorkflowRunEvent | false,
   known: { outputs?: Record<string, string> },
   waits: Record<string, string> = {},
@@ -246,10 +244,10 @@ test("a timeout counts only while the statechart would accept it", () => {
   const seen = { ...plain, run: timed };
   const status: WorkflowRunStatus = { phase: "Running", startTime: timestamp(1000) };
   const [early, late] = [passTime(60_999), passTime(61_000)];
-  expect([observeEnding(seen, status, early), early.nextDeadline()]).toEqual([undefined, 61_000]);
-  expect(observeEnding(seen, status, late)?.type).toBe("TIME_OUT");
-  expect(observeEnding(plain, status, late)).toBeUndefined();
-  expect(observeEnding(seen, { phase: "Running" }, late)).toBeUndefined();
-  expect(observeEnding(seen, { ...status, phase: "Stopping", reason: "Terminated" }, late)).toBeUndefined();
+  expect([observeEnding({ ...seen, ...early }, status), early.nextDeadline()]).toEqual([undefined, 61_000]);
+  expect(observeEnding({ ...seen, ...late }, status)?.type).toBe("TIME_OUT");
+  expect(observeEnding({ ...plain, ...late }, status)).toBeUndefined();
+  expect(observeEnding({ ...seen, ...late }, { phase: "Running" })).toBeUndefined();
+  expect(observeEnding({ ...seen, ...late }, { ...status, phase: "Stopping", reason: "Terminated" })).toBeUndefined();
   expect(late.nextDeadline()).toBeUndefined();
 });

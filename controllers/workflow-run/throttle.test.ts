@@ -1,32 +1,32 @@
 import { expect, test } from "vitest";
 import { sleep } from "#kube/ports.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
-import { createRightOfWay, expectingMs, maxPauseMs, maxYieldingMs, quietMs, type WidePass } from "./right-of-way.ts";
+import { createThrottle, expectingMs, maxPauseMs, maxThrottledMs, quietMs, type WideRun } from "./throttle.ts";
 
 /** Returns a wide run whose first request took 10 ms, and whose later requests each took `requestMs`. */
 async function wideRun(requestMs: number) {
   const [clock, stop] = [new VirtualClock(), new AbortController()];
-  const rightOfWay = createRightOfWay(clock);
-  const pass = (change?: Partial<WidePass>) =>
-    rightOfWay.yielding({ wideSince: 0, signal: stop.signal, isAwaited: () => false, ...change });
+  const throttle = createThrottle(clock);
+  const pass = (change?: Partial<WideRun>) =>
+    throttle.limiter({ wideSince: 0, signal: stop.signal, isAwaited: () => false, ...change });
   async function measure(ms: number, count: number): Promise<void> {
     for (let n = 0; n < count; n++) await Promise.all([pass()(() => sleep(clock, ms)), clock.elapse(ms)]);
   }
   await measure(10, 1);
   await measure(requestMs, 50);
   /** Starts a pass with three requests. Returns the requests that have been sent, which the test completes. */
-  function start(change?: Partial<WidePass>): PromiseWithResolvers<void>[] {
-    const [yielding, sent] = [pass(change), [] as PromiseWithResolvers<void>[]];
+  function start(change?: Partial<WideRun>): PromiseWithResolvers<void>[] {
+    const [limiter, sent] = [pass(change), [] as PromiseWithResolvers<void>[]];
     for (let n = 0; n < 3; n++) {
       const request = Promise.withResolvers<void>();
-      yielding(() => {
+      limiter(() => {
         sent.push(request);
         return request.promise;
       }).catch(() => {});
     }
     return sent;
   }
-  return { clock, stop, claim: rightOfWay.claim, measure, start };
+  return { clock, stop, noteSmallRun: throttle.noteSmallRun, measure, start };
 }
 
 test("a wide run does not yield if it is alone", async () => {
@@ -34,17 +34,17 @@ test("a wide run does not yield if it is alone", async () => {
 });
 
 test("a wide run does not yield if its requests do not queue", async () => {
-  const { claim, start } = await wideRun(12);
-  claim();
+  const { noteSmallRun, start } = await wideRun(12);
+  noteSmallRun();
   expect(start()).toHaveLength(3);
 });
 
 test("a wide run pauses while a small run makes progress, and then sends one request at a time", async () => {
-  const { clock, claim, start } = await wideRun(100);
-  claim();
+  const { clock, noteSmallRun, start } = await wideRun(100);
+  noteSmallRun();
   const sent = start();
   await clock.elapse(quietMs - 1);
-  claim();
+  noteSmallRun();
   await clock.elapse(quietMs - 1);
   expect(sent).toHaveLength(0);
   await clock.elapse(1);
@@ -58,47 +58,47 @@ test("a wide run pauses while a small run makes progress, and then sends one req
 });
 
 test("a stream of small runs does not starve a wide run", async () => {
-  const { clock, claim, start } = await wideRun(100);
-  claim();
+  const { clock, noteSmallRun, start } = await wideRun(100);
+  noteSmallRun();
   const sent = start();
   for (let ms = 0; ms < maxPauseMs; ms += 100) {
-    claim();
+    noteSmallRun();
     await clock.elapse(100);
   }
   expect(sent).toHaveLength(1);
 });
 
 test("a wide run sends requests concurrently again when they no longer queue", async () => {
-  const { clock, claim, measure, start } = await wideRun(100);
-  claim();
+  const { clock, noteSmallRun, measure, start } = await wideRun(100);
+  noteSmallRun();
   await clock.elapse(quietMs);
   await measure(12, 30);
   expect(start()).toHaveLength(3);
 });
 
 test("a small run counts only if it was recent, and made progress beside the wide run", async () => {
-  const { clock, claim, start } = await wideRun(100);
-  claim();
+  const { clock, noteSmallRun, start } = await wideRun(100);
+  noteSmallRun();
   await clock.elapse(1);
   expect(start({ wideSince: clock.monotonic() })).toHaveLength(3);
   await clock.elapse(expectingMs);
   expect(start()).toHaveLength(3);
 });
 
-test("a pass stops yielding if a WorkflowAction is waiting, or a request hangs", async () => {
-  const { clock, claim, start } = await wideRun(100);
-  claim();
+test("a pass stops limiter if a WorkflowAction is waiting, or a request hangs", async () => {
+  const { clock, noteSmallRun, start } = await wideRun(100);
+  noteSmallRun();
   expect(start({ isAwaited: () => true })).toHaveLength(3);
   const sent = start();
-  await clock.elapse(maxYieldingMs);
+  await clock.elapse(maxThrottledMs);
   expect(sent).toHaveLength(3);
 });
 
 test("a pass that is aborted while it waits sends nothing", async () => {
-  const { clock, stop, claim, start } = await wideRun(100);
-  claim();
+  const { clock, stop, noteSmallRun, start } = await wideRun(100);
+  noteSmallRun();
   const sent = start();
   stop.abort();
-  await clock.elapse(maxYieldingMs);
+  await clock.elapse(maxThrottledMs);
   expect(sent).toHaveLength(0);
 });

@@ -2,28 +2,30 @@ import type { WorkflowAction, WorkflowActionVerb } from "#api/kinds/workflow-act
 import type { ActionHistoryEntry, AppliedAction } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { rejectionOf } from "#controllers/workflow-action/index.ts";
-import type { TakenTransition } from "#machines/lib/settle.ts";
+import { step, type TakenTransition } from "#machines/lib/settle.ts";
 import { clip } from "#machines/lib/text.ts";
-import type { WorkflowRunSnapshot } from "#machines/workflow-run/machine.ts";
+import { type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { timestamp } from "#util/time.ts";
 import { listOf } from "#workflows/field-error.ts";
 import { requestObservers } from "./observe-request.ts";
-import { type ActionRequest, type Applied, type ApplyContext, requestOf } from "./request.ts";
+import { type ActionRequest, type ActionTarget, type Applied, requestOf } from "./request.ts";
 import { resume } from "./resume.ts";
 import { retry } from "./retry.ts";
 import { stop } from "./stop.ts";
 import { suspend } from "./suspend.ts";
 
-export interface Drained {
+export interface AppliedActions {
   readonly snapshot: WorkflowRunSnapshot;
   /** The phase changes of the run that the actions caused, in order. */
   readonly taken: readonly TakenTransition[];
   /** The result of each action, in order. */
-  readonly answers: readonly AppliedAction[];
+  readonly results: readonly AppliedAction[];
   /** The actions that changed the run. */
   readonly applied: readonly AppliedAction[];
   /** The same actions, as entries for `status.actionHistory`. */
   readonly history: readonly ActionHistoryEntry[];
+  /** Whether a Retry has reopened the run. One status write may reopen a run or advance it, but not both. */
+  readonly isReopened: boolean;
 }
 
 const verbs: Readonly<Record<WorkflowActionVerb, (request: ActionRequest) => Applied>> = {
@@ -38,47 +40,57 @@ const verbs: Readonly<Record<WorkflowActionVerb, (request: ActionRequest) => App
  * Applies actions to a run in memory, sequentially and each atomically. Nothing takes effect until the status is stored together
  * with the results.
  */
-export function drain(
+export function applyActions(
   snapshot: WorkflowRunSnapshot,
   actions: readonly WorkflowAction[],
-  context: Omit<ApplyContext, "snapshot">,
-): Drained {
-  const answers: AppliedAction[] = [];
+  target: ActionTarget,
+): AppliedActions {
+  const results: AppliedAction[] = [];
   const applied: AppliedAction[] = [];
   const taken: TakenTransition[] = [];
   const history: ActionHistoryEntry[] = [];
+  let isReopened = false;
   let current = snapshot;
   for (const action of actions) {
     // Actions stay in order, so the later actions wait too.
-    if (context.isGraphUnavailable && needsGraph(action, current)) break;
+    if (target.isGraphUnavailable && needsGraph(action, current)) break;
     // An end must be stored and reported before another attempt reverses it.
-    if (action.spec.action === "Retry" && current.hasTag("terminal") && !hasEnded(context.run.status?.phase)) break;
-    const request = requestOf(action, { ...context, snapshot: current });
+    if (action.spec.action === "Retry" && current.hasTag("terminal") && !hasEnded(target.run.status?.phase)) break;
+    const request = requestOf(action, target, current);
     const subject = { uid: action.metadata.uid, name: action.metadata.name, action: action.spec.action };
     const rejection = rejectionOf(requestObservers, request);
     if (rejection !== undefined) {
-      answers.push({ ...subject, ...rejection });
+      results.push({ ...subject, ...rejection });
       continue;
     }
     // The statechart has rejected every other verb.
     const result = verbs[action.spec.action as WorkflowActionVerb](request);
-    const answer: AppliedAction = {
+    const record: AppliedAction = {
       ...subject,
-      at: timestamp(context.now),
+      at: timestamp(target.now),
       outcome: "Succeeded",
       message: clip(result.message),
     };
-    answers.push(answer);
+    results.push(record);
     if (result.snapshot === current) continue;
-    applied.push(answer);
+    applied.push(record);
     history.push(historyEntry(request, result));
     taken.push(...result.taken);
-    const isReopened = current.hasTag("terminal");
+    isReopened = current.hasTag("terminal");
     current = result.snapshot;
-    // A write may reopen the run or advance it, but not both. Actions after a Retry wait for the next pass.
+    // Actions after a Retry wait for the next reconcile.
     if (isReopened) break;
   }
-  return { snapshot: current, taken, answers, applied, history };
+  return { snapshot: current, taken, results, applied, history, isReopened };
+}
+
+/** Records every result, because an action that changed nothing might change something if it were replayed after a crash. */
+export function recordActions(
+  snapshot: WorkflowRunSnapshot,
+  { results, history }: AppliedActions,
+): WorkflowRunSnapshot {
+  if (results.length === 0) return snapshot;
+  return step(workflowRunMachine, snapshot, { type: "RECORD_ACTIONS", records: results, history }).snapshot;
 }
 
 function historyEntry({ action, rerun, now }: ActionRequest, { snapshot, gates = [] }: Applied): ActionHistoryEntry {

@@ -3,8 +3,10 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { PassTime } from "#kube/pass-time.ts";
 import type { InputValue } from "#workflows/inputs.ts";
-import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
+import type { Compiled, RunValues, WorkflowPlan } from "#workflows/plan.ts";
+import { runValues } from "#workflows/values.ts";
 import type { Inbox } from "../actions/inbox.ts";
 import type { Turns } from "../concurrency/groups.ts";
 
@@ -34,10 +36,10 @@ export type Source =
   /** It cannot be read at the moment. */
   | { readonly kind: "unavailable"; readonly error: unknown }
   /** The run has ended, so its graph is no longer needed. */
-  | { readonly kind: "over" };
+  | { readonly kind: "ended" };
 
-/** All inputs of one pass over a WorkflowRun. */
-export interface Seen {
+/** Everything that the controller has read for one reconcile of a WorkflowRun. */
+export interface ObservedState {
   readonly run: WorkflowRun;
   readonly source: Source;
   /** Child Runs by name. Includes the Runs of unfinished steps and all unfinished Runs. For a Retry, it includes every Run. */
@@ -45,7 +47,7 @@ export interface Seen {
   /** Job workspaces by name, as for Runs. */
   readonly workspaces: ReadonlyMap<string, Found<PersistentWorkspace>>;
   /** Whether spec.shutdown and changes to spec.suspend are still honored. */
-  readonly honoursDeprecated: boolean;
+  readonly honorsDeprecated: boolean;
   /** The WorkflowActions to apply, and the recorded actions to forget. */
   readonly inbox: Inbox;
   /** The run that this run is a job of. */
@@ -70,5 +72,24 @@ export interface Seen {
   /** The API server's responses for rejected children, by name. */
   readonly refused: ReadonlyMap<string, string>;
   /** When this process first saw a child Run, by UID, milliseconds since the epoch. */
-  readonly sightings: ReadonlyMap<string, number>;
+  readonly firstSeenTimes: ReadonlyMap<string, number>;
 }
+
+/** The inputs for decisions about a run. `JobContext` extends this type, and `StepContext` extends `JobContext`. */
+export type RunContext = ObservedState & PassTime;
+
+export const planIn = (source: Source): WorkflowPlan | undefined =>
+  source.kind === "plan" && source.compiled.ok ? source.compiled.plan : undefined;
+
+/** Returns the expression values that are the same for all jobs of a run. */
+export function valuesOf({ run, source }: Pick<ObservedState, "run" | "source">): RunValues {
+  return source.kind === "plan" && source.compiled.ok
+    ? runValues(run, source.inputs, source.compiled.plan)
+    : runValues(run, {});
+}
+
+export const ifOwned = <T>(found: Found<T> | undefined): T | undefined =>
+  found?.kind === "owned" ? found.object : undefined;
+
+export const allOwned = <T>(children: ReadonlyMap<string, Found<T>> | undefined): T[] =>
+  [...(children?.values() ?? [])].flatMap((found) => ifOwned(found) ?? []);

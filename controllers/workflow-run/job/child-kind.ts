@@ -1,0 +1,39 @@
+import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { KubeObject, New } from "#api/meta.ts";
+import type { OwnResource } from "#api/resources.ts";
+import type { Informers } from "#controllers/informers.ts";
+import type { Informer } from "#kube/informer.ts";
+import type { JobFields } from "#machines/job/status.ts";
+import type { ChildName } from "#machines/job-workflow/machine.ts";
+import type { CannotStartReason } from "#machines/step/status.ts";
+import type { JobPlan } from "#workflows/plan.ts";
+import type { Found, ObservedState } from "../run/context.ts";
+import type { JobContext } from "./context.ts";
+
+export type Child = KubeObject & { readonly status?: { readonly startTime?: string } };
+
+export interface NotBuilt {
+  readonly ok: false;
+  /** Default: ExpressionFailed. */
+  readonly reason?: CannotStartReason;
+  readonly message: string;
+  readonly waitsForRuntime?: true;
+}
+
+export type BuiltChild<T extends Child> = { readonly ok: true; readonly child: New<T> } | NotBuilt;
+
+export type ChildResult = Pick<WorkflowRunStatus, "reason" | "message" | "outputs"> &
+  Pick<JobStatus, "artifacts" | "noRetry"> & { readonly succeeded: boolean };
+
+/** A kind of object that does all the work of a job. */
+export interface ChildKind<T extends Child = Child> {
+  readonly resource: OwnResource<T>;
+  informer(informers: Informers): Informer<T>;
+  find(observed: ObservedState, name: string): Found<T> | undefined;
+  /** Returns the field of the job's status that records the child's name. */
+  nameField(name: string): ChildName;
+  /** Builds the child that a job's status names. */
+  build(context: JobContext, work: JobPlan["work"], job: JobFields): BuiltChild<T>;
+  /** Returns the child's result, or undefined if the child has not finished. */
+  result(child: T, job: JobFields, isStopping: boolean): ChildResult | undefined;
+}

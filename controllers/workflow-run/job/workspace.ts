@@ -1,0 +1,95 @@
+/** Finds the Runtime, the container and the workspace of a job. */
+
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { isDedicated } from "#api/workspace-pod.ts";
+import type { JobFields } from "#machines/job/status.ts";
+import { serviceCrash } from "#machines/persistent-workspace/status.ts";
+import { childWorkspaceName } from "#workflows/child-workspace.ts";
+import { type Evaluated, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
+import { chainOf, type JobContainer } from "#workflows/plan.ts";
+import { runtimeName } from "#workflows/runtime-name.ts";
+import { memberOf } from "#workflows/values.ts";
+import { type Found, ifOwned } from "../run/context.ts";
+import { type JobContext, jobValuesOf } from "./context.ts";
+
+/** Returns the name of the job's Runtime. */
+export function runtimeNameOf(context: JobContext): Evaluated {
+  const work = chainOf(context.job);
+  if (work === undefined) return { ok: false, message: "it has no steps" };
+  const { dialect } = context.values;
+  const container = containerOf(context);
+  if (container !== undefined) return { ok: true, value: container.runtime };
+  if (dialect && work.runsOn.text === "") return dialect.runtimeName(context.job, jobValuesOf(context));
+  if (work.runsOn.expressions.length === 0) return { ok: true, value: work.runsOn.text };
+  return runtimeName(work.runsOn, jobValuesOf(context), work.isImage);
+}
+
+/** Whether the job asks for a dedicated Pod of this Runtime, or gets one by default. */
+export function isIsolatedOn({ job, runtimeOf }: JobContext, runtime: string): boolean {
+  const isolation = chainOf(job)?.isolation;
+  return isolation === undefined ? runtimeOf(runtime)?.spec.isolatedPods?.defaultForJobs === true : isolation === "Pod";
+}
+
+/** Returns the job's current workspace, if it exists. */
+export function ownWorkspace(context: JobContext): PersistentWorkspace | undefined {
+  return ifOwned(workspaceOf(context, memberOf(context.jobs, context.job.id) ?? {}));
+}
+
+/** Returns the image of a job that runs in its `container`. The job's workspace decides, because the Runtime can change later. */
+export function containerOf(context: JobContext): JobContainer | undefined {
+  const written = writtenContainer(context);
+  const spec = written && ownWorkspace(context)?.spec;
+  if (spec === undefined) return written && isIsolatedOn(context, written.runtime) ? written : undefined;
+  return spec.pod?.image === undefined ? undefined : { runtime: spec.runtime, image: spec.pod.image };
+}
+
+/** Returns the job's `container`, with the Runtime of its `runs-on`. */
+function writtenContainer(context: JobContext): JobContainer | undefined {
+  const { hasContainers, job, values } = context;
+  if (!hasContainers) return undefined;
+  if (values.dialect) return values.dialect.container(job, () => jobValuesOf(context));
+  const host = chainOf(job)?.host;
+  if (host === undefined) return undefined;
+  const [runtime, image] = [
+    runtimeName(host.runsOn, jobValuesOf(context)),
+    evaluateTemplate(host.image, jobValuesOf(context)),
+  ];
+  return runtime.ok && image.ok ? { runtime: runtime.value, image: image.value } : undefined;
+}
+
+/** Returns the name of the workspace for a job's current attempt. */
+export function workspaceNameOf(owner: WorkflowRun, id: string, { attempt = 1, collision = 0 }: JobFields): string {
+  return childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision });
+}
+
+/** Returns why a job's files are unavailable, or undefined if they exist or the workspace is still being bound. */
+export function whyUnavailable(found: Found<PersistentWorkspace>): string | undefined {
+  const phase = found.kind === "owned" ? (found.object.status?.phase ?? "Pending") : "Released";
+  if (phase !== "Lost") return phase === "Released" ? "the job's files were deleted" : undefined;
+  const crash = crashIn(found);
+  return startFailure(found) ?? `the job's Pod was lost, along with its files${crash ? `; ${crash}` : ""}`;
+}
+
+/** Returns how a service has exited, if it keeps crashing in the Pod of the workspace. */
+export const crashIn = (found: Found<PersistentWorkspace>): string | undefined =>
+  found.kind === "owned" ? serviceCrash(found.object.status) : undefined;
+
+/** Returns why a job that has no files yet needs another workspace. Its workspace can be older than a Runtime that isolates jobs. */
+export function whyReplaced(context: JobContext, found: Found<PersistentWorkspace>): string | undefined {
+  if (found.kind !== "owned" || startFailure(found) !== undefined) return undefined;
+  const runtimes = isDedicated(found.object) ? [] : [found.object.spec.runtime, writtenContainer(context)?.runtime];
+  const lacksIsolation = runtimes.some((runtime) => runtime !== undefined && isIsolatedOn(context, runtime));
+  return lacksIsolation ? "the job's Runtime requires a dedicated Pod" : whyUnavailable(found);
+}
+
+/** Returns why the dedicated Pod of a workspace could not start. A new workspace would fail in the same way. */
+export function startFailure(found: Found<PersistentWorkspace>): string | undefined {
+  const status = ifOwned(found)?.status;
+  return status?.reason === "PodStartFailed" ? (status.message ?? "") : undefined;
+}
+
+/** Looks up the object that has the workspace name of a job's current attempt. */
+export function workspaceOf(context: JobContext, status: JobFields = context.jobStatus): Found<PersistentWorkspace> {
+  return context.workspaces.get(workspaceNameOf(context.run, context.job.id, status)) ?? { kind: "absent" };
+}
