@@ -28,7 +28,6 @@ import {
   persistentWorkspaceStatus,
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace/machine.ts";
-import { podProgress, type SeenPod } from "./dedicated-pod.ts";
 import { isOfRunningJob, isPending, jobsPerPod, podsForJobs } from "./jobs.ts";
 import { endOfUse, LastUse } from "./last-use.ts";
 import { lossOfPod, type Seen, workspaceObservers } from "./observe.ts";
@@ -38,8 +37,6 @@ import { UsagePace } from "./usage-pace.ts";
 /** The observed state, and whether it includes more than the caches contain. */
 interface Gathered extends Seen {
   readonly cacheIsStale: boolean;
-  /** Set if the workspace is waiting for a dedicated Pod of an existing Runtime. */
-  readonly dedicated?: SeenPod;
 }
 
 export interface WorkspaceController extends Controller {
@@ -236,7 +233,7 @@ export function createPersistentWorkspace(
   }
 
   function step(gathered: Gathered, time: PassTime) {
-    const seen = { ...gathered, ...time, ...(gathered.dedicated && observeDedicated(gathered.dedicated, time)) };
+    const seen = { ...gathered, ...time };
     const settled = settle({
       machine: persistentWorkspaceMachine,
       snapshot: restorePersistentWorkspace(seen.workspace.status),
@@ -329,12 +326,6 @@ export function createPersistentWorkspace(
   };
 
   return { ...controller, onPodRefused };
-}
-
-function observeDedicated(seen: SeenPod, time: PassTime): Partial<Seen> {
-  const [{ pod }, progress] = [seen, podProgress(seen, time)];
-  const isUsable = pod !== undefined && isReady(pod) && !isDraining(pod) && !progress.hasFailed;
-  return isUsable ? { candidates: [pod], areOutdated: false, awaitsMorePods: () => false } : { progress };
 }
 
 const isCandidate = (pod: Pod) =>

@@ -2,6 +2,8 @@ import { expect, test } from "vitest";
 import { makePod, makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import type { ContainerStatus } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
+import { step } from "#machines/lib/settle.ts";
+import { persistentWorkspaceMachine, restorePersistentWorkspace } from "#machines/persistent-workspace/machine.ts";
 import { timestamp } from "#util/time.ts";
 import { podProgress, type SeenPod } from "./dedicated-pod.ts";
 
@@ -20,7 +22,16 @@ const seen: SeenPod = {
 };
 const exit = { terminated: { exitCode: 3, message: "no password\n" } };
 
-const progressAt = (given: SeenPod, now: number) => timed(now, (time) => podProgress(given, time));
+const progressAt = (given: SeenPod, now: number) =>
+  timed(now, (time) => {
+    const { problems, message } = podProgress(given, time);
+    const { snapshot } = step(persistentWorkspaceMachine, restorePersistentWorkspace(undefined), {
+      type: "POD_FAILED",
+      problems,
+      now,
+    });
+    return { hasFailed: snapshot.value === "Lost", message: snapshot.context.status.message ?? message };
+  });
 
 test.each<[string, Partial<ContainerStatus>, number | undefined, RegExp]>([
   ["a large image", { state: { waiting: { reason: "ContainerCreating" } } }, undefined, /starting/],

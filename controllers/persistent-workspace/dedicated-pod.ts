@@ -1,4 +1,4 @@
-/** Determines why the dedicated Pod of a workspace is not ready. */
+/** Reports why the dedicated Pod of a workspace is not ready. */
 
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -8,19 +8,15 @@ import { whyPodIsRejected } from "#api/workspace-pod.ts";
 import { isReady } from "#controllers/pods.ts";
 import { type ContainerStatus, conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import type { PassTime } from "#kube/pass-time.ts";
+import { isFatal, mostUrgent, type PodProblem, timeLeft } from "#machines/persistent-workspace/pod-problems.ts";
 import { parseTime } from "#util/time.ts";
 
-/** How long an image may fail to be pulled, because a registry can fail briefly. */
-const pullErrorMs = 60_000;
 /** How long the pool has to reserve a Pod before the workspace reports that it is waiting. */
 const reserveMs = 2000;
-/** How long the containers have to become ready after they have started. */
-const startMs = 300_000;
 
 export interface PodProgress {
-  /** The Pod will not become ready. */
-  readonly hasFailed: boolean;
-  /** It does not name the Pod, because the status of a workflow repeats it. Absent if there is nothing to report yet. */
+  readonly problems: readonly PodProblem[];
+  /** What the workspace waits for. It does not name the Pod, because the status of a workflow repeats it. Absent if there is nothing to report yet. */
   readonly message?: string;
 }
 
@@ -35,57 +31,52 @@ export interface SeenPod {
   readonly refusal?: string | undefined;
 }
 
-/** A full quota, an unavailable webhook or a timeout can end without a change to the Pod. */
-const isFinal = (message: string): boolean =>
-  /forbidden|denied|invalid/i.test(message) && !/exceeded quota|unknown for quota|Internal error/.test(message);
+const blockedBy = (problem: PodProblem): PodProgress => ({ problems: [problem], message: problem.message });
 
-/** A Pod without the workspace's own containers never fails the workspace, because the pool replaces such a Pod. */
 export function podProgress(seen: SeenPod, { now, hasPassed }: PassTime): PodProgress {
   const { workspace, runtime, hasContainers, set, pod } = seen;
   const { pod: containers } = workspace.spec;
   const rejection = containers && whyPodIsRejected(containers, runtime, hasContainers);
-  if (rejection !== undefined) return { hasFailed: true, message: rejection };
+  if (rejection !== undefined) return blockedBy({ kind: "NotAllowedByRuntime", message: rejection });
   if (set === undefined && seen.refusal !== undefined)
-    return { hasFailed: isFinal(seen.refusal), message: `Kubernetes rejected the isolated Pod: ${seen.refusal}` };
+    return blockedBy({
+      kind: "ReplicaSetRejected",
+      response: seen.refusal,
+      message: `Kubernetes rejected the isolated Pod: ${seen.refusal}`,
+    });
   if (set === undefined) {
     const deadline = (parseTime(workspace.metadata.creationTimestamp) ?? 0) + reserveMs;
-    if (!hasPassed(deadline)) return { hasFailed: false };
+    if (!hasPassed(deadline)) return { problems: [] };
     const limit = `Runtime ${runtime.metadata.name} allows ${isolatedPodsOf(runtime.spec).max} in isolatedPods.max`;
-    return { hasFailed: false, message: `waiting for an isolated Pod; ${limit}` };
+    return { problems: [], message: `waiting for an isolated Pod; ${limit}` };
   }
   const refusal = conditionOf(set.status?.conditions, "ReplicaFailure");
   if (pod === undefined && refusal?.status === "True") {
     const { message = "" } = refusal;
-    const hasFailed = containers !== undefined && isFinal(message);
-    return { hasFailed, message: `Kubernetes rejected the isolated Pod: ${message.replace(/^pods "[^"]*" /, "it ")}` };
+    return blockedBy({
+      kind: "PodRejected",
+      response: message,
+      hasOwnContainers: containers !== undefined,
+      message: `Kubernetes rejected the isolated Pod: ${message.replace(/^pods "[^"]*" /, "it ")}`,
+    });
   }
   const placed = conditionOf(pod?.status?.conditions, "PodScheduled");
-  if (placed?.status === "False")
-    return { hasFailed: false, message: `the isolated Pod has no node: ${placed.message}` };
-  const starting = { hasFailed: false, message: "the isolated Pod is starting" };
+  if (placed?.status === "False") return { problems: [], message: `the isolated Pod has no node: ${placed.message}` };
+  const starting = { problems: [], message: "the isolated Pod is starting" };
   if (pod === undefined || containers === undefined || isReady(pod)) return starting;
   const own = (pod.status?.containerStatuses ?? []).filter(
     ({ name, ready }) => !ready && (name.startsWith(servicePrefix) || name === podContainers.runtime),
   );
   const started = parseTime(conditionOf(pod.status?.conditions, "Initialized")?.lastTransitionTime ?? undefined) ?? now;
-  const problems = own.flatMap((container) => problemOf(container, started) ?? []);
+  const problems = own.flatMap((container) => problemsOf(container, started, now));
   const running = pod.status?.containerStatuses?.find(({ name }) => name === podContainers.runtime)?.state?.running;
   if (own.length === 0 && running !== undefined) {
     const message = "the job's container did not become ready within 5 minutes; check that its image has sh";
-    problems.push({ deadline: (parseTime(running.startedAt) ?? now) + startMs, message });
+    problems.push({ kind: "ContainerNotReady", forMs: now - (parseTime(running.startedAt) ?? now), message });
   }
-  const [first] = problems.toSorted((a, b) => a.deadline - b.deadline);
-  if (first === undefined) return starting;
-  const { deadline, message, isError } = first;
-  return hasPassed(deadline) ? { hasFailed: true, message } : { ...starting, ...(isError && { message }) };
-}
-
-interface Problem {
-  /** When the problem fails the Pod. */
-  readonly deadline: number;
-  readonly message: string;
-  /** Whether the message is already true before the deadline. */
-  readonly isError?: true;
+  const urgent = mostUrgent(problems);
+  if (urgent !== undefined) hasPassed(now + timeLeft(urgent)); // sets the timer
+  return { problems, message: (urgent?.kind === "ContainerWaiting" ? urgent : starting).message };
 }
 
 /** Describes a service of a bound Pod that keeps exiting. Without a health check, a service is ready until it exits. */
@@ -93,32 +84,34 @@ export function crashingService({ spec }: PersistentWorkspace, pod: Pod | undefi
   const names = spec.pod?.services?.map(({ name }) => servicePrefix + name) ?? [];
   return pod?.status?.containerStatuses
     ?.filter(({ name, ready }) => !ready && names.includes(name))
-    .flatMap((container) => describeCrash(container) ?? [])[0];
+    .flatMap(lastExit)
+    .find(isFatal)?.message;
 }
 
 const describeContainer = (name: string): string =>
   name === podContainers.runtime ? "the job's container" : `the service ${name.slice(servicePrefix.length)}`;
 
-/** Ignores the first exit, because a service may have started before another service that it needs. */
-function describeCrash({ name, state, lastState, restartCount }: ContainerStatus): string | undefined {
+function lastExit({ name, state, lastState, restartCount }: ContainerStatus): PodProblem[] {
   const ended = state?.terminated ?? lastState?.terminated;
-  if (ended === undefined || restartCount + (state?.running ? 0 : 1) < 2) return undefined;
+  if (ended === undefined) return [];
   const output = ended.message ? `\n${ended.message.trim().slice(-700)}` : "";
-  return `${describeContainer(name)} exited with code ${ended.exitCode} after a restart${output}`;
+  const message = `${describeContainer(name)} exited with code ${ended.exitCode} after a restart${output}`;
+  return [{ kind: "ContainerExited", exits: restartCount + (state?.running ? 0 : 1), message }];
 }
 
 /** @param since when the kubelet began to start the Pod's containers */
-function problemOf(container: ContainerStatus, since: number): Problem | undefined {
-  const crash = describeCrash(container);
-  if (crash !== undefined) return { deadline: 0, message: crash };
+function problemsOf(container: ContainerStatus, since: number, now: number): PodProblem[] {
   const { name, image, state } = container;
-  const what = describeContainer(name);
-  const { reason = "", message = "" } = state?.waiting ?? {};
-  if (/Err|Invalid|PullBackOff/.test(reason)) {
-    const deadline = /^(ErrImagePull|ImagePullBackOff)$/.test(reason) ? since + pullErrorMs : 0;
-    return { deadline, message: `${what} (${image}) cannot start: ${reason}: ${message}`, isError: true };
+  const problems = lastExit(container);
+  if (state?.waiting) {
+    const { reason = "", message: detail = "" } = state.waiting;
+    const message = `${describeContainer(name)} (${image}) cannot start: ${reason}: ${detail}`;
+    problems.push({ kind: "ContainerWaiting", reason, forMs: now - since, message });
   }
   const started = parseTime(state?.running?.startedAt);
-  if (started === undefined) return undefined;
-  return { deadline: started + startMs, message: `${what} did not pass its health check within 5 minutes` };
+  if (started !== undefined) {
+    const message = `${describeContainer(name)} did not pass its health check within 5 minutes`;
+    problems.push({ kind: "ContainerNotReady", forMs: now - started, message });
+  }
+  return problems;
 }

@@ -3,7 +3,7 @@ import { workspaceFinalizer } from "#api/labels.ts";
 import { workspacePath } from "#api/names.ts";
 import { dedicatedPaths } from "#api/pod-layout.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
-import { describeEnd, hasEnded, isDeleting, isEvicted, isReady } from "#controllers/pods.ts";
+import { describeEnd, hasEnded, isDeleting, isDraining, isEvicted, isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { PassTime } from "#kube/pass-time.ts";
 import type { Observers } from "#machines/lib/observe.ts";
@@ -11,7 +11,7 @@ import type { persistentWorkspaceMachine } from "#machines/persistent-workspace/
 import type { LoseReason, WorkspaceFields } from "#machines/persistent-workspace/status.ts";
 import { fnv1a32 } from "#util/hash.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { crashingService, type PodProgress } from "./dedicated-pod.ts";
+import { crashingService, podProgress, type SeenPod } from "./dedicated-pod.ts";
 import { isOfRunningJob, maxGrowthWaitMs } from "./jobs.ts";
 
 export interface Seen {
@@ -24,7 +24,7 @@ export interface Seen {
   /** Whether the workspace belongs to a job, other jobs fill this Pod, and autoscaling is adding Pods for them. */
   awaitsMorePods(pod: Pod): boolean;
   /** Set if the workspace is waiting for a dedicated Pod of an existing Runtime. */
-  readonly progress?: PodProgress | undefined;
+  readonly dedicated?: SeenPod;
   /** Whether the Pod is no longer reserved for this workspace, which has the mode `DedicatedPod`. */
   isTaken?(pod: Pod): boolean;
   /** Returns the Pod that currently has the given name. */
@@ -63,8 +63,9 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
   WAIT: (seen, status) => {
     const { workspace, candidates, runtimeExists, areOutdated, now } = seen;
     const { runtime } = workspace.spec;
-    if (seen.progress !== undefined) {
-      const { message } = seen.progress;
+    if (choosePod(seen) !== undefined) return undefined;
+    if (seen.dedicated !== undefined) {
+      const { message } = podProgress(seen.dedicated, seen);
       return message === undefined ? undefined : { reason: "NoReadyRuntimePods", message, now };
     }
     if (candidates.length === 0) {
@@ -73,13 +74,15 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
         : ({ reason: "RuntimeNotFound", message: `there is no Runtime ${runtime}` } as const);
       return status.reason === wait.reason ? undefined : { ...wait, now };
     }
-    if (choosePod(seen) !== undefined) return undefined;
     const message = areOutdated
       ? `waiting for Runtime ${runtime} to replace its outdated Pods`
       : `other jobs fill the Pod for this workspace; waiting for Runtime ${runtime} to add Pods`;
     return { reason: "NoReadyRuntimePods", message, now };
   },
-  POD_FAILED: ({ progress, now }) => (progress?.hasFailed ? { message: progress.message ?? "", now } : undefined),
+  POD_FAILED: (seen) => {
+    const problems = seen.dedicated && podProgress(seen.dedicated, seen).problems;
+    return problems?.length ? { problems, now: seen.now } : undefined;
+  },
   LOSE: (seen, status) => {
     const loss = lossOfPod(seen, status);
     return loss && { ...loss, now: seen.now };
@@ -123,8 +126,10 @@ function choosePod({
   candidates,
   areOutdated,
   awaitsMorePods,
+  dedicated,
   hasPassed,
 }: Seen & PassTime): Pod | undefined {
+  if (dedicated?.pod && isReady(dedicated.pod) && !isDraining(dedicated.pod)) return dedicated.pod;
   const sorted = [...candidates].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const pick = sorted[fnv1a32(workspace.metadata.uid) % sorted.length];
   return pick && (areOutdated || awaitsMorePods(pick)) && !hasPassed(endOfGrowthWait(workspace)) ? undefined : pick;

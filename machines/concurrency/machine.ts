@@ -4,26 +4,7 @@ import type { TransitionMeta } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
-
-/** The rest of a concurrency group, as one member sees it. */
-export interface GroupFacts {
-  /** The groups of the jobs and runs that enclose this member. */
-  readonly enclosingGroups: readonly string[];
-  /** The name of the member whose turn it is, if that is another member. */
-  readonly first?: string | undefined;
-  /** The number of older members that are waiting. */
-  readonly waitingAhead: number;
-  /** The members that joined later, oldest first. */
-  readonly newer: readonly {
-    readonly name: string;
-    readonly cancelInProgress?: boolean | undefined;
-    readonly queue?: string | undefined;
-  }[];
-  /** Names the work of a previous member that has not ended, such as a Run of a deleted WorkflowRun. */
-  readonly leftover?: string | undefined;
-  /** The members that wait for each other, and the group that each waits for. Set only for the newest, which is listed first. */
-  readonly cycle?: readonly { readonly name: string; readonly group: string }[] | undefined;
-}
+import { type GroupFacts, leftoverIn, memberAhead, successorIn, waitingAhead } from "./group.ts";
 
 /** The workflow-run controller sends every event. */
 export type ConcurrencyEvent =
@@ -47,24 +28,22 @@ const proceed = ({ message: _, ...fields }: Fields): Fields => fields;
 export const isDeadlocked = ({ group }: Fields, enclosingGroups: readonly string[]): boolean =>
   enclosingGroups.includes(group);
 
-/** Returns the newest member that cancels this member, or takes its place as the only waiting member. */
-const successorIn = ({ first, newer }: GroupFacts) =>
-  newer.findLast(
-    ({ name, cancelInProgress, queue }) =>
-      cancelInProgress || (first !== undefined && name !== first && queue !== "max"),
-  );
-
 export const isReplaced = (group: GroupFacts): boolean => successorIn(group) !== undefined;
 
 const where = ({ group }: Pick<Fields, "group">) => `concurrency group "${group}"`;
 
-function wait(fields: Fields, { first, leftover }: GroupFacts): Fields {
+function wait(fields: Fields, group: GroupFacts): Fields {
+  const first = memberAhead(group);
   const message =
     first === undefined
-      ? `waiting for ${leftover} of the previous member of ${where(fields)} to end`
+      ? `waiting for ${leftoverIn(group)} of the previous member of ${where(fields)} to end`
       : `${first} is in progress in ${where(fields)}`;
   return setMessage(fields, { message });
 }
+
+const isNewWait = (fields: Fields, group: GroupFacts) => fields.message !== wait(fields, group).message;
+
+const awaitsPreviousWork = (group: GroupFacts) => memberAhead(group) === undefined && leftoverIn(group) !== undefined;
 
 function breakCycle(fields: Fields, { cycle = [] }: GroupFacts): Fields {
   const waits = cycle.map((one) => `${one.name} waits for ${where(one)}, which is held while`).join(" ");
@@ -97,8 +76,8 @@ export const concurrencyMachine = setup({
     parentIsInSameGroup: ({ context }, { enclosingGroups }: GroupFacts) =>
       isDeadlocked(context.status, enclosingGroups),
     /** The member specifies `queue: max` and has to wait, but the queue is at its limit. */
-    queueIsFull: ({ context }, { first, waitingAhead }: GroupFacts) =>
-      first !== undefined && context.status.queue === "max" && waitingAhead >= maxQueued,
+    queueIsFull: ({ context }, group: GroupFacts) =>
+      memberAhead(group) !== undefined && context.status.queue === "max" && waitingAhead(group) >= maxQueued,
     /** A newer member specifies cancel-in-progress, or both members wait and the newer member does not specify `queue: max`. */
     newerMemberReplacesIt: (_, group: GroupFacts) => isReplaced(group),
     /** A newer member replaces this member, or an enclosing job or run turns out to be in the same group. */
@@ -106,11 +85,15 @@ export const concurrencyMachine = setup({
       isReplaced(group) || isDeadlocked(context.status, group.enclosingGroups),
     /** Several members wait for each other's groups, and this member joined last. */
     isNewestInCycle: (_, { cycle }: GroupFacts) => cycle !== undefined,
-    /** No other member is in progress or ahead of this member, and the work of previous members has ended. */
-    isFirstInGroup: (_, { first, leftover }: GroupFacts) => first === undefined && leftover === undefined,
+    /** The work of a previous member may still be executing, and the status does not name that work yet. */
+    previousWorkIsUnreported: ({ context }, group: GroupFacts) =>
+      awaitsPreviousWork(group) && isNewWait(context.status, group),
+    /** A previous member has left an unfinished child or an abandoned workspace, or a Run was deleted less than 10 seconds ago. */
+    previousWorkMayBeRunning: (_, group: GroupFacts) => awaitsPreviousWork(group),
+    /** No other member is in progress or ahead of this member. */
+    isFirstInGroup: (_, group: GroupFacts) => memberAhead(group) === undefined,
     /** The status does not name what the member is waiting for yet. */
-    waitMessageChanged: ({ context }, group: GroupFacts) =>
-      context.status.message !== wait(context.status, group).message,
+    waitMessageChanged: ({ context }, group: GroupFacts) => isNewWait(context.status, group),
   },
 }).createMachine({
   id: "concurrency",
@@ -156,6 +139,17 @@ export const concurrencyMachine = setup({
             actions: write(breakCycle),
             description: "The run or job is cancelled to break a deadlock. The message names the cycle.",
             meta: { writer: "controller", reason: "ConcurrencyDeadlock" },
+          },
+          {
+            guard: { type: "previousWorkIsUnreported", params: ({ event }) => event },
+            actions: write(wait),
+            description: "The status message names the work of a previous member that has to end first.",
+            meta: { writer: "controller" },
+          },
+          {
+            guard: { type: "previousWorkMayBeRunning", params: ({ event }) => event },
+            description: "The group is not free until the work of its previous members has ended.",
+            meta: { writer: "controller" },
           },
           {
             guard: { type: "isFirstInGroup", params: ({ event }) => event },

@@ -4,6 +4,7 @@ import { parseTime } from "#util/time.ts";
 import type { TransitionMeta } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
+import { isFatal, type PodProblem } from "./pod-problems.ts";
 import * as moves from "./status.ts";
 
 /** The controller sends every event. `now` is milliseconds since the epoch. */
@@ -12,8 +13,8 @@ export type PersistentWorkspaceEvent =
   | { type: "WAIT"; reason: moves.UnboundReason; message: string; now: number }
   /** A Pod is chosen. `finalizer` is true if the object already has the cleanup finalizer. */
   | { type: "BIND"; runtime: string; pod: string; podUID: string; path: string; finalizer: boolean; now: number }
-  /** The Runtime does not allow the workspace's containers, or they cannot start. */
-  | { type: "POD_FAILED"; message: string; now: number }
+  /** The workspace's dedicated Pod has problems, which may be temporary. */
+  | { type: "POD_FAILED"; problems: readonly PodProblem[]; now: number }
   /** The bound Pod and its files are permanently lost. */
   | { type: "LOSE"; reason: moves.LoseReason; message: string; now: number }
   | { type: "DELETED"; now: number }
@@ -58,6 +59,11 @@ export const persistentWorkspaceMachine = setup({
     removeFinalizer: emit({ type: "removeFinalizer" }),
   },
   guards: {
+    /**
+     * The Pod is rejected permanently, or a container is misconfigured, has exited twice, has failed to pull its image for a
+     * minute, or is not ready after 5 minutes.
+     */
+    dedicatedPodCannotStart: (_, { problems }: { problems: readonly PodProblem[] }) => problems.some(isFatal),
     /** The Bound condition does not report this yet. */
     waitReasonChanged: ({ context }, waiting: { reason: moves.UnboundReason; message: string }) =>
       moves.conditionChanged(context.status, moves.unbound(waiting)),
@@ -98,8 +104,9 @@ export const persistentWorkspaceMachine = setup({
           meta: { writer: "controller", reason: "DeletionRequested" },
         },
         POD_FAILED: {
+          guard: { type: "dedicatedPodCannotStart", params: ({ event }) => event },
           target: "Lost",
-          actions: [write(moves.lose, { reason: "PodStartFailed" }), "removeFinalizer"],
+          actions: [write(moves.failToStart), "removeFinalizer"],
           description: "The workspace's dedicated Pod cannot start, so the workspace is never bound.",
           meta: { writer: "controller", reason: "PodStartFailed" },
         },

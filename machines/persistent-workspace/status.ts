@@ -4,6 +4,7 @@ import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.
 import type { Reason } from "#api/reasons.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { clip } from "../lib/text.ts";
+import { mostUrgent, type PodProblem } from "./pod-problems.ts";
 
 /** A workspace's status without its phase. */
 export type WorkspaceFields = Omit<PersistentWorkspaceStatus, "phase">;
@@ -65,6 +66,13 @@ export function bind(
 export function serviceCrash({ conditions }: WorkspaceFields = {}): string | undefined {
   const readiness = findCondition(conditions, "PodReady");
   return readiness?.reason === "ServiceCrashing" ? readiness.message : undefined;
+}
+
+export function failToStart(
+  fields: WorkspaceFields,
+  { problems, now }: { problems: readonly PodProblem[]; now: number },
+): WorkspaceFields {
+  return lose(fields, { reason: "PodStartFailed", message: mostUrgent(problems)?.message ?? "", now });
 }
 
 /** Records that the files are lost. The report of a crashing service is kept, because it explains why the Pod was removed. */

@@ -8,7 +8,7 @@ import type { TransitionMeta } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
-import { type StepCancelFacts, stepCancelGuards, unlessCleanupStep } from "../step/cancel.ts";
+import { type StepCancelFacts, stepCancelGuards, stopsAtCleanupDeadline } from "../step/cancel.ts";
 import { newStep } from "../step/machine.ts";
 import { awaitsTurn, finished, type RetryEvent, type TurnEvent, turnGuards } from "../step/start.ts";
 import * as moves from "../step/status.ts";
@@ -121,10 +121,15 @@ export const stepActionMachine = setup({
           meta: { writer: "controller" },
         },
         STEPS_FINISHED: chain.STEPS_FINISHED,
-        CANCEL: unlessCleanupStep("The workflow is stopping. The Action's running step is asked to stop.", {
-          target: "Stopping",
-          meta: { writer: "controller" },
-        }),
+        CANCEL: [
+          stopsAtCleanupDeadline,
+          {
+            guard: { type: "cannotRunAsCleanup", params: ({ event }) => event },
+            target: "Stopping",
+            description: "The workflow is stopping. The Action's running step is asked to stop.",
+            meta: { writer: "controller" },
+          },
+        ],
         TIME_OUT: {
           target: "Stopping",
           actions: write(timeOut),

@@ -15,14 +15,10 @@ export const stepCancelGuards = {
   cannotRunAsCleanup: (_: unknown, event: StepCancelFacts) => !runsAsCleanup(event),
 };
 
-/** Returns the branches of CANCEL, which share the given transition. */
-export function unlessCleanupStep<const Transition extends object>(description: string, stop: Transition) {
-  return [
-    {
-      ...stop,
-      guard: { type: "cleanupDeadlinePassed", params: facts<StepCancelFacts> },
-      description: "The time for cleanup has run out, so even a cleanup step is asked to stop.",
-    },
-    { ...stop, guard: { type: "cannotRunAsCleanup", params: facts<StepCancelFacts> }, description },
-  ] as const;
-}
+/** The first branch of CANCEL for a running step. */
+export const stopsAtCleanupDeadline = {
+  guard: { type: "cleanupDeadlinePassed", params: facts<StepCancelFacts> },
+  target: "Stopping",
+  description: "The time for cleanup has run out, so even a cleanup step is asked to stop.",
+  meta: { writer: "controller" },
+} as const;

@@ -6,7 +6,7 @@ import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import { type AbsenceEvent, childGuards, followsChild } from "../work/child.ts";
 import { failsToStart } from "../work/start.ts";
-import { type StepCancelFacts, stepCancelGuards, unlessCleanupStep } from "./cancel.ts";
+import { type StepCancelFacts, stepCancelGuards, stopsAtCleanupDeadline } from "./cancel.ts";
 import { awaitsTurn, finished, type RetryEvent, type TurnEvent, turnGuards } from "./start.ts";
 import * as moves from "./status.ts";
 
@@ -140,11 +140,16 @@ export const stepMachine = setup({
           meta: { writer: "controller", reason: "ConditionNotMet" },
         },
         NAME_TAKEN: child.NAME_TAKEN,
-        CANCEL: unlessCleanupStep("The workflow is stopping. The Run is asked to terminate.", {
-          target: "Stopping",
-          actions: "cancelRun",
-          meta: { writer: "controller" },
-        }),
+        CANCEL: [
+          { ...stopsAtCleanupDeadline, actions: "cancelRun" },
+          {
+            guard: { type: "cannotRunAsCleanup", params: ({ event }) => event },
+            target: "Stopping",
+            actions: "cancelRun",
+            description: "The workflow is stopping. The Run is asked to terminate.",
+            meta: { writer: "controller" },
+          },
+        ],
         CHILD_REFUSED: child.CHILD_REFUSED,
         WORKSPACE_LOST: {
           target: "Failed",

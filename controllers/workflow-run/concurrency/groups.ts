@@ -1,4 +1,4 @@
-/** Determines whose turn it is in each concurrency group, across WorkflowRuns. */
+/** Observes the members of each concurrency group, across WorkflowRuns. */
 
 import { inheritedGroups } from "#api/concurrency-groups.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -6,6 +6,7 @@ import { labels } from "#api/labels.ts";
 import { groupsOf, type Informers } from "#controllers/informers.ts";
 import type { PassTime } from "#kube/pass-time.ts";
 import type { Clock } from "#kube/ports.ts";
+import { firstOf } from "#machines/concurrency/group.ts";
 import {
   type ConcurrencyEvent,
   concurrencyMachine,
@@ -21,48 +22,47 @@ import { findDeadlocks, type Waiter } from "./deadlocks.ts";
 import { legacyGroupName } from "./group-name.ts";
 import { watchLeftovers } from "./leftovers.ts";
 import { byAge, groupKeyOf, groupsAround, idOf, type Member, membersOf } from "./members.ts";
-import { type GroupSeen, groupFacts, groupObservers } from "./observe-group.ts";
+import { groupFacts, groupObservers, type ObservedGroup } from "./observe-group.ts";
 
 /** The events that are due for a run's stored group memberships, by job. The key `undefined` is the run itself. */
 export type Turns = ReadonlyMap<string | undefined, ConcurrencyEvent | undefined>;
 
-/** Returns a group as one member sees it. `members` is sorted by age. */
-export function groupSeenBy(
-  own: Member,
-  members: readonly Member[],
-  first: Member | undefined,
-  enclosingGroups: readonly string[],
-): GroupSeen {
-  const others = members.filter((one) => idOf(one) !== idOf(own));
-  return {
-    older: others.filter((one) => byAge(one, own) < 0),
-    newer: others.filter((one) => byAge(own, one) < 0),
-    first: others.find((one) => one === first),
-    enclosingGroups,
-  };
+/** Returns a function that determines the events that are due for the memberships of a run. */
+export function createGroups(...deps: Parameters<typeof watchGroups>): (run: WorkflowRun, time: PassTime) => Turns {
+  const observeGroups = watchGroups(...deps);
+  return (run, time) =>
+    new Map(
+      observeGroups(run, time).map((group) => {
+        const { run: _, ...membership } = group.own;
+        return [membership.job, nextEvent(concurrencyMachine, restoreConcurrency(membership), groupObservers, group)];
+      }),
+    );
 }
 
-/** @param wake called with each run for which an event may have become due */
-export function createGroups(
+/**
+ * Returns a function that reads the groups of a run and its jobs from the caches.
+ * @param wake called with each run for which an event may have become due
+ */
+export function watchGroups(
   informers: Informers,
   clock: Clock,
   wake: (run: WorkflowRun) => void,
-): (run: WorkflowRun, time: PassTime) => Turns {
+): (run: WorkflowRun, time: PassTime) => ObservedGroup[] {
   const cache = informers.workflowRuns;
   const family = familyOf(informers);
-  /** The member that was allowed to proceed, by group. Passes over other runs continue while that is being written. */
-  const promised = new Map<string, string>();
-  const leftoverBefore = watchLeftovers(informers, clock, (key) => {
-    const first = firstOf(key, membersIn(key));
+  /** The member that was allowed to proceed, by group. Other runs are reconciled while that is being written. */
+  const reserved = new Map<string, string>();
+  const workBefore = watchLeftovers(informers, clock, (key) => {
+    const first = firstOf(membersIn(key));
     if (first?.phase === "Pending") wake(first.run);
   });
 
   cache.onChange((old, next) => {
     const run = next ?? old;
     if (run === undefined || jsonEqual(relevantFields(old), relevantFields(next))) return;
-    for (const key of new Set([old, next].flatMap((one) => (one === undefined ? [] : groupsOf(one))))) {
+    for (const key of new Set([old, next].flatMap((member) => (member === undefined ? [] : groupsOf(member))))) {
       const members = membersIn(key);
-      if (members.length === 0) promised.delete(key);
+      if (members.length === 0) reserved.delete(key);
       for (const member of members) wake(member.run);
     }
     const legacy = new Set(old?.status?.trigger && membersOf(old).map(({ group }): string | undefined => group));
@@ -94,24 +94,17 @@ export function createGroups(
     return cache
       .byIndex("group", key)
       .flatMap(membersOf)
-      .filter((one) => groupKeyOf(one) === key && !isDeadlocked(one, enclosingGroups(one)))
+      .filter((member) => groupKeyOf(member) === key && !isDeadlocked(member, enclosingGroups(member)))
+      .map((member) => ({ ...member, isReserved: idOf(member) === reserved.get(key) }))
       .sort(byAge);
-  }
-
-  function firstOf(key: string, members: readonly Member[]): Member | undefined {
-    return (
-      members.find(({ phase }) => phase !== "Pending") ??
-      members.find((one) => idOf(one) === promised.get(key)) ??
-      members[0]
-    );
   }
 
   /** Whether a member of the group is about to be replaced. */
   function isChanging(key: string): boolean {
     const members = membersIn(key);
-    const first = firstOf(key, members);
     return members.some(
-      (one) => one.phase !== "Cancelling" && isReplaced(groupFacts(groupSeenBy(one, members, first, []))),
+      (member) =>
+        member.phase !== "Cancelling" && isReplaced(groupFacts({ own: member, members, enclosingGroups: [] })),
     );
   }
 
@@ -120,8 +113,10 @@ export function createGroups(
     const waiters = cache
       .byIndex("waitsForGroup", run.metadata.namespace ?? "")
       .flatMap(membersOf)
-      .map((one) => ({ ...one, blocks: enclosingGroups(one) }))
-      .filter((one) => one.phase === "Pending" && one.blocks.length > 0 && !isDeadlocked(one, one.blocks));
+      .map((member) => ({ ...member, blocks: enclosingGroups(member) }))
+      .filter(
+        (member) => member.phase === "Pending" && member.blocks.length > 0 && !isDeadlocked(member, member.blocks),
+      );
     // The check is expensive, and there is rarely a cycle.
     const cycles = findDeadlocks(waiters, () => true);
     return cycles.size === 0 ? cycles : findDeadlocks(waiters, keepsWaiting);
@@ -139,33 +134,39 @@ export function createGroups(
   function legacyMemberBefore({ run, group, phase }: Member, enclosing: readonly string[]): Member | undefined {
     const name = legacyGroupName(group);
     if (phase !== "Pending" || name === undefined || enclosing.includes(name)) return undefined;
-    return membersIn(groupKeyOf({ run, group: name })).find((one) => one.run.status?.trigger !== undefined);
+    return membersIn(groupKeyOf({ run, group: name })).find((member) => member.run.status?.trigger !== undefined);
   }
 
-  function turnOf(own: Member, cycle: Waiter[] | undefined, time: PassTime): ConcurrencyEvent | undefined {
+  function observeGroup(own: Member, cycle: Waiter[] | undefined, time: PassTime): ObservedGroup | undefined {
     const key = groupKeyOf(own);
     const members = membersIn(key);
-    const first = firstOf(key, members);
-    if (first !== undefined) promised.set(key, idOf(first));
-    const { run: _, ...membership } = own;
+    const first = firstOf(members);
+    if (first !== undefined) reserved.set(key, idOf(first));
     const enclosing = enclosingGroups(own);
-    // An empty group means that the cache no longer has this member, so its turn could not be reserved.
+    // An empty group means that the cache no longer has this member, so the group could not be reserved for it.
     if (first === undefined && !isDeadlocked(own, enclosing)) return undefined;
-    const inGroup = groupSeenBy(own, members, first, enclosing);
-    const seen = { ...inGroup, first: inGroup.first ?? legacyMemberBefore(own, enclosing) };
-    const leftover = own.phase === "Pending" && seen.first === undefined ? leftoverBefore(own, time) : undefined;
-    return nextEvent(concurrencyMachine, restoreConcurrency(membership), groupObservers, { ...seen, leftover, cycle });
+    // While a member is in progress, the work in the group belongs to that member.
+    const isNext = own.phase === "Pending" && first !== undefined && idOf(first) === idOf(own);
+    const legacyMember = legacyMemberBefore(own, enclosing);
+    return {
+      own,
+      members,
+      enclosingGroups: enclosing,
+      legacyMember,
+      cycle,
+      ...(isNext && { previousWork: workBefore(own, time) }),
+    };
   }
 
   return (run, time) => {
     const members = membersOf(run);
     const cycles = members.some(({ phase }) => phase === "Pending") ? deadlocksAround(run) : undefined;
-    return new Map(members.map((own) => [own.job, turnOf(own, cycles?.get(idOf(own)), time)]));
+    return members.flatMap((own) => observeGroup(own, cycles?.get(idOf(own)), time) ?? []);
   };
 }
 
-/** Returns the parts of a run that affect the turns of other runs. */
+/** Returns the parts of a run that affect the other members of its groups. */
 function relevantFields(run: WorkflowRun | undefined): unknown {
   const members = run === undefined ? [] : membersOf(run);
-  return [members.map((one) => [idOf(one), one.phase]), run?.status?.phase === "Stopping"];
+  return [members.map((member) => [idOf(member), member.phase]), run?.status?.phase === "Stopping"];
 }

@@ -6,15 +6,13 @@ import { executionGroups, type Informers } from "#controllers/informers.ts";
 import type { Informer } from "#kube/informer.ts";
 import type { PassTime } from "#kube/pass-time.ts";
 import type { Clock } from "#kube/ports.ts";
+import { exitMs, type PreviousWork } from "#machines/concurrency/group.ts";
 import { parseTime } from "#util/time.ts";
 import { familyOf } from "../run/family.ts";
 import { groupKeyOf, type Member } from "./members.ts";
 
-/** A deleted Run cannot report that its program has exited. The agent kills the program 2 seconds after it sees the deletion. */
-const exitMs = 10_000;
-
 /**
- * Returns a function that names what the next member of a group must wait for. Call it only while no member holds the group.
+ * Returns a function that reports the work in a group to its next member. Call it only while no member holds the group.
  *
  * @param onEnd called with the key of a group in which an object has stopped executing
  */
@@ -22,7 +20,7 @@ export function watchLeftovers(
   informers: Informers,
   clock: Clock,
   onEnd: (key: string) => void,
-): (next: Member, time: PassTime) => string | undefined {
+): (next: Member, time: PassTime) => PreviousWork {
   const { runs, batches, workflowRuns, workspaces } = informers;
   const { parentOf } = familyOf(informers);
   const startedAt = clock.now();
@@ -46,23 +44,27 @@ export function watchLeftovers(
   watch(workflowRuns, executionGroups.workflowRun);
   watch(workspaces, executionGroups.workspace);
 
-  return (next, { hasPassed }) => {
+  return (next, { now, hasPassed }) => {
     const key = groupKeyOf(next);
-    const leftovers = {
-      WorkflowRun: workflowRuns.byIndex("executesIn", key),
-      Batch: batches.byIndex("executesIn", key),
-      Run: runs.byIndex("executesIn", key),
-      // An agent releases a deleted workspace only after all of its programs have exited.
-      PersistentWorkspace: workspaces
-        .byIndex("executesIn", key)
-        .filter((one) => one.metadata.deletionTimestamp !== undefined || parentOf(one) === undefined),
-    };
-    for (const [kind, objects] of Object.entries(leftovers)) {
-      const [name] = objects.map(({ metadata }) => metadata.name).sort();
-      if (name !== undefined) return `${kind} ${name}`;
-    }
     // This process does not know which Runs were deleted just before it started.
     const deletion = deletedAt.get(key) ?? ((parseTime(next.joinTime) ?? 0) < startedAt ? startedAt : undefined);
-    return deletion === undefined || hasPassed(deletion + exitMs) ? undefined : "the programs";
+    if (deletion !== undefined) hasPassed(deletion + exitMs); // sets the timer
+    return {
+      unfinished: Object.entries({ WorkflowRun: workflowRuns, Batch: batches, Run: runs }).flatMap(([kind, cache]) =>
+        cache
+          .byIndex("executesIn", key)
+          .map(({ metadata }) => `${kind} ${metadata.name}`)
+          .sort(),
+      ),
+      workspaces: workspaces
+        .byIndex("executesIn", key)
+        .map((workspace) => ({
+          name: `PersistentWorkspace ${workspace.metadata.name}`,
+          isDeleted: workspace.metadata.deletionTimestamp !== undefined,
+          hasOwner: parentOf(workspace) !== undefined,
+        }))
+        .sort((a, b) => (a.name < b.name ? -1 : 1)),
+      ...(deletion !== undefined && { sinceRunDeletedMs: now - deletion }),
+    };
   };
 }

@@ -5,9 +5,10 @@ import { parseTime } from "#util/time.ts";
 /** A run or a job in a concurrency group. */
 export interface Member extends ConcurrencyStatus {
   readonly run: WorkflowRun;
+  readonly isReserved?: boolean;
 }
 
-/** A run that is being deleted never takes its turn, but keeps the groups that it holds. */
+/** A run that is being deleted never acquires a group, but keeps the groups that it holds. */
 export function membersOf(run: WorkflowRun): Member[] {
   const isDeleted = run.metadata.deletionTimestamp !== undefined;
   return (run.status?.concurrency ?? [])

@@ -29,9 +29,9 @@ export class GroupMemberships {
 
   constructor({ concurrency = [] }: WorkflowRunStatus, turns: Turns | undefined) {
     const moved = concurrency.map((membership) => {
-      const [event, snapshot] = [turns?.get(membership.job), restoreConcurrency(membership)];
-      return event && snapshot.can(event)
-        ? concurrencyStatus(step(concurrencyMachine, snapshot, event).snapshot)
+      const event = turns?.get(membership.job);
+      return event
+        ? concurrencyStatus(step(concurrencyMachine, restoreConcurrency(membership), event).snapshot)
         : membership;
     });
     this.#all = new Map(moved.map((membership) => [membership.job, membership]));

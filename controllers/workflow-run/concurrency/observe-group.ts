@@ -1,31 +1,53 @@
-import type { concurrencyMachine, GroupFacts } from "#machines/concurrency/machine.ts";
+import type { GroupFacts, GroupMember, PreviousWork } from "#machines/concurrency/group.ts";
+import type { concurrencyMachine } from "#machines/concurrency/machine.ts";
 import type { Observers } from "#machines/lib/observe.ts";
-import type { Member } from "./members.ts";
+import { byAge, idOf, type Member } from "./members.ts";
 
-/** A concurrency group, as one of its members sees it. */
-export interface GroupSeen {
-  /** The other members, oldest first. */
-  readonly older: readonly Member[];
-  readonly newer: readonly Member[];
-  /** The member whose turn it is, if that is one of the others. */
-  readonly first: Member | undefined;
+/** A concurrency group, as the member `own` sees it. */
+export interface ObservedGroup {
+  readonly own: Member;
+  /** All members in the cache, oldest first. */
+  readonly members: readonly Member[];
   /** The groups of the jobs and runs that enclose this member. */
   readonly enclosingGroups: readonly string[];
-  /** Names the work of a previous member that has not ended. */
-  readonly leftover?: string | undefined;
+  readonly legacyMember?: Member | undefined;
+  readonly previousWork?: PreviousWork;
   /** The members that wait for each other, if this member is the newest of them. */
   readonly cycle?: readonly Member[] | undefined;
 }
 
 const nameOf = ({ run, job }: Member) => `${job === undefined ? "" : `job ${job} of `}WorkflowRun ${run.metadata.name}`;
 
-export const groupFacts = ({ older, newer, first, enclosingGroups, leftover, cycle }: GroupSeen): GroupFacts => ({
-  enclosingGroups,
-  first: first && nameOf(first),
-  waitingAhead: older.filter((one) => one !== first).length,
-  newer: newer.map((one) => ({ name: nameOf(one), cancelInProgress: one.cancelInProgress, queue: one.queue })),
-  leftover,
-  cycle: cycle?.map((one) => ({ name: nameOf(one), group: one.group })),
-});
+function memberFacts(member: Member): GroupMember {
+  const { phase, isReserved, cancelInProgress, queue } = member;
+  return {
+    name: nameOf(member),
+    phase,
+    ...(isReserved && { isReserved }),
+    ...(cancelInProgress && { cancelInProgress }),
+    ...(queue && { queue }),
+  };
+}
 
-export const groupObservers: Observers<typeof concurrencyMachine, GroupSeen> = { GROUP_SEEN: groupFacts };
+export function groupFacts({
+  own,
+  members,
+  enclosingGroups,
+  legacyMember,
+  previousWork,
+  cycle,
+}: ObservedGroup): GroupFacts {
+  const cached = members.find((member) => idOf(member) === idOf(own));
+  const others = members.filter((member) => member !== cached);
+  return {
+    enclosingGroups,
+    older: others.filter((member) => byAge(member, own) < 0).map(memberFacts),
+    own: cached && memberFacts(cached),
+    newer: others.filter((member) => byAge(own, member) < 0).map(memberFacts),
+    legacyMember: legacyMember && nameOf(legacyMember),
+    ...previousWork,
+    cycle: cycle?.map((member) => ({ name: nameOf(member), group: member.group })),
+  };
+}
+
+export const groupObservers: Observers<typeof concurrencyMachine, ObservedGroup> = { GROUP_SEEN: groupFacts };

@@ -3,13 +3,13 @@ import { runs, workflowRuns } from "#api/resources.ts";
 import type { ConcurrencyEvent } from "#machines/concurrency/machine.ts";
 import { lifecycle } from "#machines/index.ts";
 import { timestamp } from "#util/time.ts";
-import { alone, behind, inCycle, queued } from "../samples/concurrency.ts";
+import { afterDeletion, alone, behind, behindQueue, inCycle, pending, queued } from "../samples/concurrency.ts";
 import { arranged, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 import { job, step, WorkflowStage } from "./workflow-stage.ts";
 
 const message = "text for people";
-const replaced = { ...alone, newer: [{ name: "later", cancelInProgress: true }] };
+const replaced = { ...alone, newer: [pending("later", { cancelInProgress: true })] };
 const member = { phase: "Pending", group: "g", queue: "max", joinTime: timestamp(0) } as const;
 const inGroup = (cancels: boolean) => ({
   jobs: { build: job([step("test")], { concurrency: { group: "g", "cancel-in-progress": cancels } }) },
@@ -97,8 +97,10 @@ export const concurrencyArrangements = arranged<WorkflowStage, ConcurrencyEvent>
       events({ value, context }) {
         if (value === "InProgress") return [replaced];
         if (value !== "Pending") return [];
-        return context.status.message ? [alone, replaced] : [behind];
+        if (context.status.message?.includes("previous member")) return [];
+        return context.status.message ? [alone, replaced, afterDeletion] : [behind];
       },
+      follows: (_, event) => (event === afterDeletion ? { ...afterDeletion } : undefined),
       async build() {
         const stage = new WorkflowStage({ spec: inGroup(false) }, ({ status }) =>
           status?.reason === "Superseded" ? "Cancelled" : (status?.concurrency?.[0]?.phase ?? "Pending"),
@@ -115,7 +117,7 @@ export const concurrencyArrangements = arranged<WorkflowStage, ConcurrencyEvent>
     rejected("a job in its run's group", { ...alone, enclosingGroups: ["group"] }, "parent"),
     rejected(
       "a full queue",
-      { ...behind, waitingAhead: 100 },
+      behindQueue(100),
       { group: "g", queue: "max" },
       Array.from({ length: 101 }, (_, n) => ({ ...member, job: `j${n}` })),
     ),
@@ -125,6 +127,7 @@ export const concurrencyArrangements = arranged<WorkflowStage, ConcurrencyEvent>
     SETTINGS_INVALID: (stage) => stage.exists(),
     async GROUP_SEEN(stage, event) {
       if (event === alone) await finishBefore(stage);
+      else if (event === afterDeletion) await stage.deleteChild(workflowRuns, "before");
       else if (event === replaced) await other(stage, "later", (await stage.state()) === "InProgress");
       else await stage.exists();
     },

@@ -192,7 +192,7 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
     scene(
       "a workspace whose image is not allowed",
       { spec: { mode: "DedicatedPod", pod: { image: "node:22" } } },
-      { Pending: () => [{ type: "POD_FAILED", message, now }] },
+      { Pending: () => [{ type: "POD_FAILED", problems: [{ kind: "NotAllowedByRuntime", message }], now }] },
     ),
     scene(
       "a deletion that is lost on its way",

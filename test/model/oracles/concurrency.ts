@@ -1,10 +1,26 @@
+import type { GroupFacts, GroupMember } from "#machines/concurrency/group.ts";
 import type { ConcurrencyEvent } from "#machines/concurrency/machine.ts";
 import { claims, isSameMessage, type Move, type Oracle, type Status } from "./oracle.ts";
+
+/** A member that has started comes first, then a member that was allowed to start, and then the oldest member. */
+function aheadOf({ older, own, newer, legacyMember }: GroupFacts): string | undefined {
+  const rank = ({ phase, isReserved }: GroupMember) => (phase !== "Pending" ? 0 : isReserved ? 1 : 2);
+  const [first] = [older, own ?? [], newer].flat().sort((a, b) => rank(a) - rank(b));
+  return first && first.name !== own?.name ? first.name : legacyMember;
+}
+
+const leftoversOf = ({ unfinished = [], workspaces = [], sinceRunDeletedMs }: GroupFacts): string[] => [
+  ...unfinished,
+  ...workspaces.flatMap(({ name, hasOwner, isDeleted }) => (hasOwner && !isDeleted ? [] : name)),
+  ...(Number(sinceRunDeletedMs) < 10_000 ? ["the programs"] : []),
+];
 
 function outcome(before: Status, sent: Move["event"]): [phase: string, message?: string] {
   const event = sent as ConcurrencyEvent;
   if (event.type === "SETTINGS_INVALID") return ["Cancelled", event.message];
   const group = `concurrency group "${before.group}"`;
+  const first = aheadOf(event);
+  const [leftover] = leftoversOf(event);
   // A member that has started keeps the others waiting until it ends.
   const hasStarted = before.phase === "InProgress";
   const end = hasStarted ? "Cancelling" : "Cancelled";
@@ -14,11 +30,11 @@ function outcome(before: Status, sent: Move["event"]): [phase: string, message?:
       `the enclosing job or WorkflowRun is also in ${group}, so they would wait for each other forever; use a different group`,
     ];
   }
-  if (!hasStarted && event.first && before.queue === "max" && event.waitingAhead > 99) {
+  if (!hasStarted && first && before.queue === "max" && event.older.filter(({ name }) => name !== first).length > 99) {
     return [end, `100 runs and jobs are already waiting in ${group}, which is the limit`];
   }
   for (const { name, cancelInProgress, queue } of event.newer.toReversed()) {
-    const bothWait = ![undefined, name].includes(event.first);
+    const bothWait = ![undefined, name].includes(first);
     if (cancelInProgress || (bothWait && !queue)) return [end, `superseded by ${name} in ${group}`];
   }
   if (hasStarted) return ["InProgress"];
@@ -32,20 +48,18 @@ function outcome(before: Status, sent: Move["event"]): [phase: string, message?:
       `deadlock: ${waits.join(", which is held while ")}; nest these groups in the same order in all workflows`,
     ];
   }
-  if (event.first) return ["Pending", `${event.first} is in progress in ${group}`];
-  return event.leftover
-    ? ["Pending", `waiting for ${event.leftover} of the previous member of ${group} to end`]
-    : ["InProgress"];
+  if (first) return ["Pending", `${first} is in progress in ${group}`];
+  return leftover ? ["Pending", `waiting for ${leftover} of the previous member of ${group} to end`] : ["InProgress"];
 }
 
-function changes(before: Status, event: Move["event"]): boolean {
+function isHandled(before: Status, event: Move["event"]): boolean {
   const [phase, message] = outcome(before, event);
-  return phase !== before.phase || message !== before.message;
+  return phase !== before.phase || message !== before.message || /previous member/.test(message ?? "");
 }
 
 export const concurrencyOracle: Oracle = {
   terminal: ["Cancelling", "Cancelled"],
-  handles: { Pending: { SETTINGS_INVALID: true, GROUP_SEEN: changes }, InProgress: { GROUP_SEEN: changes } },
+  handles: { Pending: { SETTINGS_INVALID: true, GROUP_SEEN: isHandled }, InProgress: { GROUP_SEEN: isHandled } },
   leadsTo: { SETTINGS_INVALID: ["Cancelled"], GROUP_SEEN: ({ before, event }) => [outcome(before, event)[0]] },
   writersOf: () => ["controller"],
   check: ({ before, after, event }) =>

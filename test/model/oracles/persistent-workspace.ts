@@ -1,3 +1,4 @@
+import type { PodProblem } from "#machines/persistent-workspace/pod-problems.ts";
 import { parseTime } from "#util/time.ts";
 import {
   always,
@@ -41,11 +42,31 @@ function conditionChanged(
   return !isRecorded || (expected.message !== undefined && !isSameMessage(old.message, expected.message));
 }
 
+function isHopeless(problem: PodProblem): boolean {
+  if (problem.kind === "PodRejected" && !problem.hasOwnContainers) return false;
+  if ("response" in problem) return !/quota|timed out|Internal error/.test(problem.response);
+  if ("exits" in problem) return problem.exits > 1;
+  if ("reason" in problem) return ["InvalidImageName", "CreateContainerConfigError"].includes(problem.reason);
+  return problem.kind === "NotAllowedByRuntime";
+}
+
+function isOverdue(problem: PodProblem): boolean {
+  if ("reason" in problem) return problem.reason.includes("ImagePull") && problem.forMs >= 60_000;
+  return "forMs" in problem && problem.forMs >= 300_000;
+}
+
+function causeOfFailure(event: { readonly type: string }): PodProblem | undefined {
+  const problems = field(event, "problems") as PodProblem[];
+  return problems.find(isHopeless) ?? problems.find(isOverdue);
+}
+
 export const persistentWorkspaceOracle: Oracle = {
   terminal,
   handles: {
     Pending: {
-      ...always("DELETED", "POD_FAILED", "BIND"),
+      DELETED: true,
+      POD_FAILED: (_, event) => causeOfFailure(event) !== undefined,
+      BIND: true,
       WAIT: (before, event) =>
         conditionChanged(before, "Bound", {
           status: "False",
@@ -113,6 +134,8 @@ export const persistentWorkspaceOracle: Oracle = {
         (after.phase === "Released" && after.reason === "TTLExpired"),
       "a Pod that cannot start is recorded as the reason, and leaves no finalizer":
         event.type !== "POD_FAILED" || (after.reason === "PodStartFailed" && effects.includes("removeFinalizer")),
+      "a Pod that cannot start is explained":
+        event.type !== "POD_FAILED" || after.message === causeOfFailure(event)?.message,
       "a deletion is recorded as the reason": event.type !== "DELETED" || after.reason === "DeletionRequested",
       "the time of the last use never goes back": time(after.lastUsedTime) >= time(before.lastUsedTime),
       "InUse says what activeRuns says":

@@ -1,9 +1,23 @@
+import type { GroupMember } from "#machines/concurrency/group.ts";
 import { type ConcurrencyEvent, restoreConcurrency } from "#machines/concurrency/machine.ts";
 import { timestamp } from "#util/time.ts";
 import type { Samples, Walk } from "./samples.ts";
 
-export const alone = { type: "GROUP_SEEN", enclosingGroups: [], waitingAhead: 0, newer: [] } as const;
-export const behind = { ...alone, first: "a" } as const;
+export const pending = (name: string, more: Partial<GroupMember> = {}): GroupMember => ({
+  name,
+  phase: "Pending",
+  ...more,
+});
+const holder = pending("a", { phase: "InProgress" });
+const workspace = { name: "PersistentWorkspace a", isDeleted: false, hasOwner: true };
+
+export const alone = { type: "GROUP_SEEN", enclosingGroups: [], older: [], own: pending("own"), newer: [] } as const;
+export const behind = { ...alone, older: [holder] };
+export const behindQueue = (length: number) => ({
+  ...alone,
+  older: [holder, ...Array.from({ length }, (_, n) => pending(`m${n}`))],
+});
+export const afterDeletion = { ...alone, sinceRunDeletedMs: 9999 };
 export const inCycle = {
   ...behind,
   cycle: [
@@ -18,15 +32,30 @@ const samples: Samples<ConcurrencyEvent> = {
     alone,
     behind,
     inCycle,
-    { ...inCycle, newer: [{ name: "b" }] },
-    { ...alone, leftover: "Run a" },
+    afterDeletion,
+    { ...inCycle, newer: [pending("b")] },
+    { ...alone, sinceRunDeletedMs: 10_000, workspaces: [workspace] },
+    { ...afterDeletion, workspaces: [{ ...workspace, isDeleted: true }] },
+    { ...alone, workspaces: [{ ...workspace, hasOwner: false }] },
+    { ...afterDeletion, unfinished: ["Run a", "Run b"] },
+    { ...behind, unfinished: ["Run a"] },
+    { ...alone, legacyMember: "a" },
+    { ...alone, older: [pending("a")] },
     { ...alone, enclosingGroups: ["other", "group"] },
-    { ...alone, enclosingGroups: ["other"], waitingAhead: 100, newer: [{ name: "b" }] },
-    { ...alone, newer: [{ name: "b", cancelInProgress: true }, { name: "c" }] },
-    { ...alone, first: "b", newer: [{ name: "b" }] },
-    { ...behind, newer: [{ name: "b" }, { name: "c" }] },
-    { ...behind, waitingAhead: 99, newer: [{ name: "b", queue: "max" }] },
-    { ...behind, waitingAhead: 100 },
+    {
+      ...alone,
+      enclosingGroups: ["other"],
+      older: behindQueue(100).older.slice(1),
+      own: pending("own", { isReserved: true }),
+      newer: [pending("b")],
+    },
+    { ...alone, newer: [pending("b", { cancelInProgress: true }), pending("c")] },
+    { ...alone, newer: [pending("b", { isReserved: true })] },
+    { ...alone, own: undefined, newer: [pending("b")] },
+    { ...alone, own: pending("own", { isReserved: true }), newer: [pending("b", { phase: "Cancelling" })] },
+    { ...behind, newer: [pending("b"), pending("c")] },
+    { ...behindQueue(99), newer: [pending("b", { queue: "max" })] },
+    behindQueue(100),
   ],
 };
 

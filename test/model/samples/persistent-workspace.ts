@@ -1,9 +1,39 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { PersistentWorkspaceEvent, PersistentWorkspaceSnapshot } from "#machines/persistent-workspace/machine.ts";
+import type { PodProblem } from "#machines/persistent-workspace/pod-problems.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
 
 const message = "text for people";
 const pod = { runtime: "bash", pod: "pod-a", podUID: "uid-a", path: "/workspace/persistent/ws" };
+
+const podProblems: PodProblem[] = [
+  { kind: "ContainerNotReady", forMs: 299_999, message },
+  { kind: "ContainerNotReady", forMs: 300_000, message },
+  { kind: "NotAllowedByRuntime", message: "not allowed" },
+  ...[
+    "Forbidden",
+    "denied",
+    "invalid",
+    "timed out",
+    "forbidden: exceeded quota",
+    "forbidden: status unknown for quota",
+    "Internal error: denied",
+  ].map((response) => ({ kind: "ReplicaSetRejected", response, message }) as const),
+  { kind: "PodRejected", response: "forbidden", hasOwnContainers: true, message },
+  { kind: "PodRejected", response: "forbidden", hasOwnContainers: false, message },
+  { kind: "PodRejected", response: "timed out", hasOwnContainers: true, message },
+  { kind: "ContainerExited", exits: 1, message },
+  { kind: "ContainerExited", exits: 2, message },
+  ...[
+    "ErrImagePull",
+    "ImagePullBackOff",
+    "InvalidImageName",
+    "CreateContainerConfigError",
+    "ContainerCreating",
+  ].flatMap((reason) =>
+    [59_999, 60_000].map((forMs) => ({ kind: "ContainerWaiting", reason, forMs, message }) as const),
+  ),
+];
 
 export const persistentWorkspaceSamples: Samples<PersistentWorkspaceEvent> = {
   WAIT: [
@@ -14,7 +44,11 @@ export const persistentWorkspaceSamples: Samples<PersistentWorkspaceEvent> = {
     { type: "BIND", ...pod, finalizer: false, now: at(10) },
     { type: "BIND", ...pod, finalizer: true, now: at(11) },
   ],
-  POD_FAILED: [{ type: "POD_FAILED", message, now: at(5) }],
+  POD_FAILED: [...podProblems.map((problem) => [problem]), podProblems].map((problems) => ({
+    type: "POD_FAILED",
+    problems,
+    now: at(5),
+  })),
   LOSE: [{ type: "LOSE", reason: "BoundPodDeleted", message, now: at(90) }],
   DELETED: [{ type: "DELETED", now: at(81) }],
   TTL_SEEN: [{}, { cleanupPolicy: "Retain" }, { activeRuns: 1 }, { hasElapsed: false }].map((facts) => ({

@@ -1,61 +1,170 @@
-import { groupSeenBy } from "#controllers/workflow-run/concurrency/groups.ts";
-import type { Member } from "#controllers/workflow-run/concurrency/members.ts";
-import { type GroupSeen, groupObservers } from "#controllers/workflow-run/concurrency/observe-group.ts";
-import { type ConcurrencyEvent, concurrencyMachine } from "#machines/concurrency/machine.ts";
+import { groupsAnnotation } from "#api/concurrency-groups.ts";
+import type { ConcurrencyStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { annotations } from "#api/labels.ts";
+import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { watchGroups } from "#controllers/workflow-run/concurrency/groups.ts";
+import { groupObservers, type ObservedGroup } from "#controllers/workflow-run/concurrency/observe-group.ts";
+import { passTime } from "#kube/pass-time.ts";
+import type { GroupFacts, GroupMember } from "#machines/concurrency/group.ts";
+import { concurrencyMachine } from "#machines/concurrency/machine.ts";
+import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { timestamp } from "#util/time.ts";
-import { alone } from "../samples/concurrency.ts";
+import { alone, pending } from "../samples/concurrency.ts";
 import { observed, type Situation, testObservers } from "./situations.ts";
 
-function member(name: string, second: number, more: Partial<Member> = {}): Member {
-  const run = { metadata: { name, uid: name }, spec: {} };
-  return { run, phase: "Pending", group: "group", joinTime: timestamp(second * 1000), ...more };
+const namespace = "default";
+const inGroup = { [annotations.shareGroup]: "a", ...groupsAnnotation(["group"]) };
+const holds = { phase: "InProgress" } as const;
+
+/** An API server, and the controller's view of its concurrency groups. */
+class Cluster extends ControlPlane {
+  #observe: ReturnType<typeof watchGroups> = () => [];
+
+  restart(): Promise<void> {
+    this.stopControllers();
+    return this.start((_, informers) => {
+      this.#observe = watchGroups(informers, this.clock, () => {});
+      return [];
+    });
+  }
+
+  /** Creates a WorkflowRun that joins its groups now, and lets a second pass. */
+  async join(name: string, ...memberships: Partial<ConcurrencyStatus>[]): Promise<WorkflowRun> {
+    const joined = { phase: "Pending", group: "group", joinTime: timestamp(this.clock.now()) } as const;
+    const concurrency = memberships.map((membership) => ({ ...joined, ...membership }));
+    const object = { metadata: { name, namespace }, spec: { workflowRef: { name: "ci" } } };
+    const run = await this.create(workflowRuns, object, { phase: "Running", concurrency });
+    await this.elapse(1000);
+    return run;
+  }
+
+  /** Creates a Run that executes in the group. */
+  async execute(name: string): Promise<void> {
+    await this.create(runs, {
+      metadata: { name, namespace, annotations: inGroup },
+      spec: { runtime: "bash", source: { inline: "true" } },
+    });
+  }
+
+  /** Observes the last membership of a WorkflowRun. */
+  async observe(name: string): Promise<ObservedGroup | undefined> {
+    await this.settle();
+    const run = await this.client.of(workflowRuns).get({ name, namespace });
+    return this.#observe(run, passTime(this.clock.now())).at(-1);
+  }
 }
 
-const own = member("own", 200);
-const older = member("a", 1, { phase: "InProgress", job: "deploy" });
-const first = "job deploy of WorkflowRun a";
-const name = "WorkflowRun b";
+type Change = (cluster: Cluster) => Promise<unknown>;
+const joins =
+  (name: string, ...memberships: Partial<ConcurrencyStatus>[]): Change =>
+  (cluster) =>
+    cluster.join(name, ...memberships);
+const member = (name: string, more?: Partial<GroupMember>) => pending(`WorkflowRun ${name}`, more);
 
-/** It is the turn of the oldest member. */
-function group(
-  members: Member[],
-  facts: Partial<Extract<ConcurrencyEvent, { type: "GROUP_SEEN" }>> = {},
-  more: Partial<GroupSeen> = {},
-): Situation<typeof concurrencyMachine, GroupSeen> {
-  return () => ({
-    seen: { ...groupSeenBy(own, members, members[0], facts.enclosingGroups ?? []), ...more },
-    reports: [{ ...alone, ...facts }],
-  });
+/** Applies the changes in order, and observes the WorkflowRun `own`. */
+async function after(
+  changes: Change[],
+  facts: Partial<GroupFacts>,
+): Promise<Situation<typeof concurrencyMachine, ObservedGroup>> {
+  const cluster = new Cluster();
+  await cluster.restart();
+  for (const change of changes) await change(cluster);
+  const seen = await cluster.observe("own");
+  cluster.stop();
+  if (seen === undefined) throw new RangeError("the WorkflowRun is in no group");
+  return () => ({ seen, reports: [{ ...alone, own: member("own"), ...facts }] });
 }
+
+const deletesRun =
+  (agoMs: number): Change =>
+  async (cluster) => {
+    await cluster.execute("a");
+    await cluster.client.of(runs).delete({ name: "a", namespace });
+    await cluster.elapse(agoMs);
+  };
+
+const leavesWorkspace =
+  (isDeleted: boolean): Change =>
+  async (cluster) => {
+    const { name, uid } = (await cluster.join("a")).metadata;
+    const ownerReferences = [
+      {
+        apiVersion: `${workflowRuns.group}/${workflowRuns.version}`,
+        kind: workflowRuns.kind,
+        name,
+        uid,
+        controller: true,
+      },
+    ];
+    const metadata = { name, namespace, annotations: inGroup, ownerReferences, finalizers: ["example.com/keep"] };
+    await cluster.create(persistentWorkspaces, { metadata, spec: { runtime: "bash" } });
+    if (isDeleted) await cluster.client.of(persistentWorkspaces).delete({ name, namespace });
+  };
+
+const [own, holder] = [joins("own", {}), joins("a", holds)];
+const older = [member("a", holds)];
+const idle = { unfinished: [], workspaces: [] };
+const workspace = { name: "PersistentWorkspace a", hasOwner: true };
+const queue = Array.from({ length: 100 }, (_, n) => ({ job: `j${100 + n}` }));
+const [job, jobOfOwn] = ["deploy", "job deploy of WorkflowRun own"];
 
 testObservers("concurrency", {
   inputs: observed(concurrencyMachine, groupObservers, {
-    "the only member": group([own]),
-    "the parent is in the group": group([], { enclosingGroups: ["group"] }),
-    "an older member is in progress": group([older, own], { first }),
-    "a Run of a deleted member is left": group([own], { leftover: "Run a" }, { leftover: "Run a" }),
-    "the member closes a cycle": group(
-      [older, own],
+    "the only member": await after([joins("a", { phase: "Cancelled" }), joins("b", { group: "other" }), own], idle),
+    "the parent is in the group": await after([joins("own", holds, { job, joinTime: timestamp(4e12) })], {
+      enclosingGroups: ["group"],
+      older: [member("own", { ...holds, isReserved: true })],
+      own: undefined,
+    }),
+    "an older member is in progress": await after([holder, own], { older }),
+    "a newer member was allowed to start": await after(
+      [joins("b", {}), (cluster) => cluster.observe("b"), joins("own", { joinTime: timestamp(0) })],
+      { newer: [member("b", { isReserved: true })] },
+    ),
+    "Runs of a deleted member are left": await after(
+      [own, (cluster) => cluster.execute("b"), (cluster) => cluster.execute("a")],
+      { ...idle, unfinished: ["Run a", "Run b"] },
+    ),
+    "a deleted Run may still be executing": await after([own, deletesRun(9999)], { ...idle, sinceRunDeletedMs: 9999 }),
+    "a deleted Run has had time to exit": await after([own, deletesRun(10_000)], {
+      ...idle,
+      sinceRunDeletedMs: 10_000,
+    }),
+    "the controller has restarted": await after([own, (cluster) => cluster.restart()], {
+      ...idle,
+      sinceRunDeletedMs: 0,
+    }),
+    "a workspace is kept": await after([own, leavesWorkspace(false)], {
+      ...idle,
+      workspaces: [{ ...workspace, isDeleted: false }],
+    }),
+    "a workspace is being deleted": await after([own, leavesWorkspace(true)], {
+      ...idle,
+      workspaces: [{ ...workspace, isDeleted: true }],
+    }),
+    "the member closes a cycle": await after(
+      [joins("a", holds, { job, group: "other" }), joins("own", { ...holds, group: "other" }, { job })],
       {
-        first,
+        older,
+        own: pending(jobOfOwn),
+        enclosingGroups: ["other"],
         cycle: [
-          { name: "WorkflowRun own", group: "group" },
-          { name, group: "other" },
+          { name: jobOfOwn, group: "group" },
+          { name: "job deploy of WorkflowRun a", group: "other" },
         ],
       },
-      { cycle: [own, member("b", 2, { group: "other" })] },
     ),
-    "a newer member also waits": group([older, own, member("b", 201)], { first, newer: [{ name }] }),
-    "a newer member queues": group([older, own, member("b", 201, { queue: "max" })], {
-      first,
-      newer: [{ name, queue: "max" }],
+    "a newer member also waits": await after([holder, own, joins("b", {})], { older, newer: [member("b")] }),
+    "a newer member queues": await after([holder, own, joins("b", { queue: "max" })], {
+      older,
+      newer: [member("b", { queue: "max" })],
     }),
-    "a newer member cancels": group([own, member("b", 201, { cancelInProgress: true })], {
-      newer: [{ name, cancelInProgress: true }],
+    "a newer member cancels": await after([joins("own", holds), joins("b", { cancelInProgress: true })], {
+      own: member("own", holds),
+      newer: [member("b", { cancelInProgress: true })],
     }),
-    "100 members wait": group([older, ...Array.from({ length: 100 }, (_, n) => member(`m${n}`, 2 + n)), own], {
-      first,
-      waitingAhead: 100,
+    "100 members wait": await after([holder, joins("b", ...queue), own], {
+      older: [...older, ...queue.map((each) => pending(`job ${each.job} of WorkflowRun b`))],
     }),
   }),
   sentBy: { SETTINGS_INVALID: "GroupMemberships.join, before the membership is stored" },

@@ -1,13 +1,17 @@
+import { expect } from "vitest";
 import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
+import type { SeenPod } from "#controllers/persistent-workspace/dedicated-pod.ts";
 import { type Seen, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
-import type { Pod } from "#kube/builtin.ts";
+import { makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
+import type { ContainerStatus, Pod } from "#kube/builtin.ts";
 import { type PassTime, passTime } from "#kube/pass-time.ts";
 import {
   type PersistentWorkspaceEvent as Event,
   persistentWorkspaceMachine,
 } from "#machines/persistent-workspace/machine.ts";
+import type { PodProblem } from "#machines/persistent-workspace/pod-problems.ts";
 import type { LoseReason, UnboundReason } from "#machines/persistent-workspace/status.ts";
 import { timestamp } from "#util/time.ts";
 import { observed, type Situation, testObservers } from "./situations.ts";
@@ -78,6 +82,74 @@ const withFinalizer = { BIND: { ...bind, finalizer: true }, FINALIZER_LEFT: {} }
 const spec = { ttlSecondsAfterUnused: 0 };
 const ttl = { ttlSeconds: 0, cleanupPolicy: "DeleteAfterTTL", activeRuns: 0, hasElapsed: true, now };
 
+const runtime = makeRuntime();
+const withService = (image: string, ageMs = 2000): SeenPod["workspace"] => ({
+  metadata: { name: "w", uid: "w-uid", creationTimestamp: ago(ageMs) },
+  spec: { runtime: "bash", mode: "DedicatedPod", pod: { services: [{ name: "db", image }] } },
+});
+
+/** By default, the workspace has the service `db`, and its ReplicaSet has no Pod yet. */
+function dedicated(objects: Partial<SeenPod>, expected: Expected, ...problems: PodProblem[]): Case {
+  const defaults = {
+    workspace: withService("redis"),
+    runtime: { ...runtime, spec: { ...runtime.spec, isolatedPods: { allowedImages: ["redis"], max: 3 } } },
+    hasContainers: true,
+    set: makeReplicaSet(),
+    pod: undefined,
+  };
+  return situation(
+    { candidates: [], dedicated: { ...defaults, ...objects } },
+    { ...expected, POD_FAILED: problems.length > 0 && { problems, now } },
+  );
+}
+
+const blocked = (objects: Partial<SeenPod>, problem: PodProblem) => dedicated(objects, waits(problem.message), problem);
+const starting = waits("the isolated Pod is starting");
+const runningFor = (ms: number) => ({ running: { startedAt: ago(ms) } });
+const exit = { terminated: { exitCode: 3, message: "no password\n" } };
+const exited = {
+  kind: "ContainerExited",
+  message: "the service db exited with code 3 after a restart\nno password",
+} as const;
+const unhealthy = {
+  kind: "ContainerNotReady",
+  message: "the service db did not pass its health check within 5 minutes",
+} as const;
+
+/** The agent's container is never ready, which the observers must ignore. */
+function container(status: Partial<ContainerStatus>, ageMs = 0): Partial<SeenPod> {
+  const unready = { image: "redis", ready: false, restartCount: 0 };
+  const conditions = [{ type: "Initialized", status: "True" as const, lastTransitionTime: ago(ageMs) }];
+  const containerStatuses = [
+    { ...unready, name: "agent", state: exit },
+    { ...unready, name: "service-db", ...status },
+  ];
+  return { pod: { ...pod(), status: { conditions, containerStatuses } } };
+}
+
+const pullFailsFor = (forMs: number) =>
+  blocked(container({ state: { waiting: { reason: "ErrImagePull", message: "no" } } }, forMs), {
+    kind: "ContainerWaiting",
+    reason: "ErrImagePull",
+    forMs,
+    message: "the service db (redis) cannot start: ErrImagePull: no",
+  });
+
+function podRejected(hasOwnContainers: boolean): Case {
+  const response = 'pods "p" is forbidden';
+  const status = { replicas: 0, conditions: [{ type: "ReplicaFailure", status: "True" as const, message: response }] };
+  const workspace = { ...withService("redis"), ...(!hasOwnContainers && { spec: { runtime: "bash" } }) };
+  return blocked(
+    { workspace, set: { ...makeReplicaSet(), status } },
+    {
+      kind: "PodRejected",
+      response,
+      hasOwnContainers,
+      message: "Kubernetes rejected the isolated Pod: it is forbidden",
+    },
+  );
+}
+
 testObservers("persistent-workspace", {
   inputs: observed(persistentWorkspaceMachine, workspaceObservers, {
     "a ready Pod": situation({}),
@@ -97,13 +169,51 @@ testObservers("persistent-workspace", {
       { awaitsMorePods: () => true },
       waits("other jobs fill the Pod for this workspace; waiting for Runtime bash to add Pods"),
     ),
-    "its dedicated Pod is starting": situation(
-      { candidates: [], progress: { hasFailed: false, message: "starting" } },
-      waits("starting"),
+    "the pool is choosing a dedicated Pod": dedicated(
+      { set: undefined, workspace: withService("redis", 1999) },
+      { BIND: false },
     ),
-    "its dedicated Pod cannot start": situation(
-      { candidates: [], progress: { hasFailed: true, message: "no image" } },
-      { ...waits("no image"), POD_FAILED: { message: "no image", now } },
+    "the pool has no dedicated Pod left": dedicated(
+      { set: undefined },
+      waits("waiting for an isolated Pod; Runtime bash allows 3 in isolatedPods.max"),
+    ),
+    "its dedicated Pod is being created": dedicated({}, starting),
+    "its dedicated Pod is ready": dedicated({ pod: pod() }, {}),
+    "its dedicated Pod has no node": dedicated(
+      { pod: { ...pod(), status: { conditions: [{ type: "PodScheduled", status: "False", message: "full" }] } } },
+      waits("the isolated Pod has no node: full"),
+    ),
+    "its image is not allowed": dedicated(
+      { workspace: withService("mysql"), pod: pod() },
+      {},
+      { kind: "NotAllowedByRuntime", message: expect.stringContaining("mysql") },
+    ),
+    "its ReplicaSet is rejected": blocked(
+      { set: undefined, refusal: "denied" },
+      { kind: "ReplicaSetRejected", response: "denied", message: "Kubernetes rejected the isolated Pod: denied" },
+    ),
+    "its Pod with a service is rejected": podRejected(true),
+    "its Pod without a service is rejected": podRejected(false),
+    "a pull has failed briefly": pullFailsFor(59_999),
+    "a pull has failed for a minute": pullFailsFor(60_000),
+    "a service has exited once": dedicated(
+      container({ state: runningFor(299_999), lastState: exit, restartCount: 1 }),
+      starting,
+      { ...exited, exits: 1 },
+      { ...unhealthy, forMs: 299_999 },
+    ),
+    "a service has exited twice": dedicated(container({ state: exit, restartCount: 1 }), starting, {
+      ...exited,
+      exits: 2,
+    }),
+    "a service stays unhealthy": dedicated(container({ state: runningFor(300_000) }), starting, {
+      ...unhealthy,
+      forMs: 300_000,
+    }),
+    "the job's container never answers": dedicated(
+      container({ name: "runtime", ready: true, state: runningFor(300_000) }),
+      starting,
+      { kind: "ContainerNotReady", forMs: 300_000, message: expect.stringContaining("its image has sh") },
     ),
     "a Run took its dedicated Pod": situation(
       { isTaken: () => true },
