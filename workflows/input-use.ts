@@ -33,6 +33,10 @@ export function matrixUsesInputs({ strategy }: JobPlan, names: ReadonlySet<strin
 export const usesStrategy = (job: JobPlan, names: readonly string[]): boolean =>
   anyUses(inJob(job), new Set(names), "strategy");
 
+/** Whether a step passes `job.status` to its Action, in `with` or `env`. */
+export const passesJobStatus = ({ env, work }: StepPlan): boolean =>
+  anyUses([...inEnv(env), ...stepKind(work).templates(work).flatMap(inTemplate)], new Set(["status"]), "job");
+
 function anyUses(expressions: readonly Expression[], names: ReadonlySet<string>, of = "inputs"): boolean {
   if (names.size === 0) return false;
   const wanted = new Set([...names].map((name) => name.toLowerCase()));

@@ -178,6 +178,11 @@ export const StepStatus = Type.Object({
       { description: "State of the gate, if the step is a gate." },
     ),
   ),
+  jobStatus: Type.Optional(
+    Enum(["success", "failure", "cancelled"], {
+      description: "Value of `job.status` when the step started, if the step passes that value to an Action.",
+    }),
+  ),
   steps: Type.Optional(
     ListMap(Type.Object(nestedStep), ["name"], {
       description: "If this step uses an Action, the status of each step in that Action.",

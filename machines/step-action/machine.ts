@@ -18,12 +18,18 @@ import { type CleanupFacts, cleanupGuards, pausesCleanup, type SuspensionEvent }
 /** The status of a step of an Action, as computed by its own statechart. */
 export type ActionStepStatus = NonNullable<StepStatus["steps"]>[number];
 
+interface Start extends Pick<StepStatus, "jobStatus"> {
+  /** The names of the Action's steps, in order. */
+  readonly steps: readonly string[];
+  readonly now: number;
+}
+
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type StepActionEvent =
   | TurnEvent
   | RetryEvent
-  /** The step is due. `steps` lists the names of the Action's steps in order. */
-  | { type: "DUE"; steps: readonly string[]; now: number }
+  /** The step is due. */
+  | ({ type: "DUE" } & Start)
   /** The steps of the Action, as computed by their statecharts. */
   | { type: "STEPS"; steps: readonly ActionStepStatus[] }
   | ChainEvent
@@ -41,8 +47,14 @@ export interface StepActionContext {
 const stepsOf = (fields: moves.StepFields): StepStatus[] => fields.steps ?? [];
 
 /** Lists the steps of the Action. */
-function start(fields: moves.StepFields, event: { steps: readonly string[]; now: number }): moves.StepFields {
-  return { ...fields, attempt: 1, startTime: timestamp(event.now), steps: event.steps.map(newStep) };
+function start(fields: moves.StepFields, { steps, jobStatus, now }: Start): moves.StepFields {
+  return {
+    ...fields,
+    attempt: 1,
+    startTime: timestamp(now),
+    steps: steps.map(newStep),
+    ...(jobStatus && { jobStatus }),
+  };
 }
 
 /** Records the Action's steps. */

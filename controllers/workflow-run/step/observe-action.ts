@@ -2,6 +2,7 @@ import type { Observers } from "#machines/lib/observe.ts";
 import type { stepActionMachine } from "#machines/step-action/machine.ts";
 import { hasStepToStart, noStepEnded } from "#machines/work/derive.ts";
 import { formatDuration } from "#util/duration.ts";
+import { passesJobStatus } from "#workflows/input-use.ts";
 import type { ActionWork } from "#workflows/plan.ts";
 import { deadlineOf } from "../job/observe-stop.ts";
 import { whyUnavailable, workspaceOf } from "../job/workspace.ts";
@@ -9,10 +10,15 @@ import { observeCancel, stoppingInside } from "./cleanup.ts";
 import { continuesOnError, innerScope, type StepContext } from "./context.ts";
 import { observeEnded, observeFinished, partialResult, type Sequence } from "./observe-end.ts";
 import { observeStart } from "./observe-start.ts";
+import { resultSoFar } from "./scope.ts";
 
 export const stepActionObservers: Observers<typeof stepActionMachine, StepContext<ActionWork>> = {
   TURN_SEEN: observeStart,
-  DUE: ({ step, now }) => ({ steps: step.work.plan.steps.map(({ name }) => name), now }),
+  DUE: ({ step, jobStatus, now }) => ({
+    steps: step.work.plan.steps.map(({ name }) => name),
+    ...(passesJobStatus(step) && { jobStatus: resultSoFar(jobStatus) }),
+    now,
+  }),
   STEPS_FINISHED: (context) => observeFinished(context, sequenceOf(context)),
   STEPS_ENDED: (context) => observeEnded(context, sequenceOf(context), stoppingInside(context)),
   CANCEL: observeCancel,

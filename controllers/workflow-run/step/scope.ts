@@ -1,6 +1,7 @@
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { isCancelReason } from "#machines/job/status.ts";
 import { isBad } from "#machines/work/derive.ts";
+import { isObject } from "#util/json.ts";
 import { once } from "#util/once.ts";
 import { type Env, type EnvResult, evaluateEnv } from "#workflows/env.ts";
 import { type ContextValues, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
@@ -55,31 +56,43 @@ export function actionScope(
   status: StepStatus,
 ): ExpressionScope {
   const { plan } = work;
-  const values = once(() => actionValues(outer, parent, work));
+  const atStart = scopeAtStart(outer, status);
+  const values = once(() => actionValues(ownValues(atStart, parent), outer.values(), work));
   const env = once((): EnvResult => {
     const known = values();
     return known.ok ? evaluateEnv(plan.env, known.values) : known;
   });
   const inherited = once((): EnvResult => {
-    const [first, second] = [outer.inherited(), stepEnv(outer, parent)];
+    const [first, second] = [outer.inherited(), stepEnv(atStart, parent)];
     if (!first.ok) return first;
     return second.ok ? { ok: true, env: { ...first.env, ...second.env } } : second;
   });
   return { plans: plan.steps, steps: status.steps ?? [], values, env, inherited };
 }
 
-function actionValues(outer: ExpressionScope, parent: StepPlan, { plan, action, with: given }: ActionWork): Values {
-  const values = ownValues(outer, parent);
-  if (!values.ok) return values;
+/** Restores `job.status`, the only value that can change while a step runs, so that an Action keeps its inputs. */
+function scopeAtStart(scope: ExpressionScope, { jobStatus: status }: StepStatus): ExpressionScope {
+  if (status === undefined) return scope;
+  const values = (): Values => {
+    const current = scope.values();
+    if (!current.ok || !isObject(current.values.job)) return current;
+    return { ok: true, values: { ...current.values, job: { ...current.values.job, status } } };
+  };
+  return { ...scope, values };
+}
+
+function actionValues(atStart: Values, current: Values, { plan, action, with: given }: ActionWork): Values {
+  if (!atStart.ok) return atStart;
+  if (!current.ok) return current;
   const texts: [string, string][] = [];
   for (const [name, template] of given) {
-    const result = evaluateTemplate(template, values.values);
+    const result = evaluateTemplate(template, atStart.values);
     if (!result.ok) return { ok: false, message: `with "${name}": ${result.message}` };
     texts.push([name, result.value]);
   }
   const inputs = inputValues(plan.inputs, Object.fromEntries(texts), `Action "${action}"`, "with");
   if (!inputs.ok) return { ok: false, message: formatErrors(inputs.errors) };
-  const { run, job } = values.values;
+  const { run, job } = current.values;
   return { ok: true, values: { inputs: inputs.values, run, job } };
 }
 
