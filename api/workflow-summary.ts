@@ -46,5 +46,13 @@ export function waitOf({ jobs = {}, concurrency, conditions }: Fields): Fields["
   // A missing Runtime comes first, because that wait does not end until someone acts.
   if (message !== undefined && workspace?.reason !== "RuntimeNotFound")
     return { reason: "WaitsForGroup", message: job === undefined ? message : `job ${job}: ${message}` };
-  return workspace && { reason: workspace.reason, message: workspace.message };
+  return workspace ? { reason: workspace.reason, message: workspace.message } : batchWaitOf(jobs);
+}
+
+function batchWaitOf(jobs: Readonly<Record<string, JobStatus>>): Fields["waiting"] {
+  for (const [id, { phase, batchName, reason, message }] of Object.entries(jobs)) {
+    if (phase === "Running" && batchName !== undefined && reason !== undefined)
+      return { reason, message: `job ${id}: ${message}` };
+  }
+  return undefined;
 }

@@ -30,6 +30,12 @@ import { failsToStart } from "../work/start.ts";
 /** Names the child of a job, which is a WorkflowRun or a Batch. */
 export type ChildName = { workflowRunName: string } | { batchName: string };
 
+export interface ChildProgress {
+  readonly startTime: string;
+  /** Set while a Batch cannot start any of its items. */
+  readonly wait?: { readonly reason: string; readonly message: string };
+}
+
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type JobWorkflowEvent =
   | JobTurnEvent
@@ -41,7 +47,7 @@ export type JobWorkflowEvent =
   /** A slot is free. The event names the child to create. */
   | ({ type: "DUE"; now: number } & ChildName)
   /** The child exists. */
-  | { type: "CHILD_SEEN"; startTime: string }
+  | ({ type: "CHILD_SEEN" } & ChildProgress)
   | ({ type: "CHILD_SUCCEEDED" } & moves.End)
   /** `continued` is true if `continue-on-error` prevents the failure from failing the run. */
   | ({
@@ -87,9 +93,10 @@ function rename(fields: moves.JobFields, child: ChildName): moves.JobFields {
   return { ...moves.renameWorkspace(fields), ...nameIn(child) };
 }
 
-/** Records that the child exists. */
-function see(fields: moves.JobFields, { startTime }: { startTime: string }): moves.JobFields {
-  return { ...fields, startTime };
+/** Records that the child exists, and what it is waiting for. */
+function see(fields: moves.JobFields, { startTime, wait }: ChildProgress): moves.JobFields {
+  const { reason: _reason, message: _message, ...rest } = fields;
+  return { startTime, ...rest, ...wait };
 }
 
 const child = followsChild({
@@ -125,8 +132,9 @@ export const jobWorkflowMachine = setup({
     hasAttemptsLeft: ({ context }, end: moves.RetryFacts) => hasAttemptsLeft(context.status, end),
     /** The status already reports the missing Runtime. */
     isAlreadyReported: ({ context }) => context.status.reason === "RuntimeNotFound",
-    /** The child is not recorded as existing yet. */
-    childNotObserved: ({ context }) => context.status.startTime === undefined,
+    /** The child is not recorded as existing yet, or its reason for waiting has changed. */
+    childStatusChanged: ({ context: { status } }, { wait }: ChildProgress) =>
+      status.startTime === undefined || status.reason !== wait?.reason,
   },
 }).createMachine({
   id: "job-workflow",
@@ -201,9 +209,9 @@ export const jobWorkflowMachine = setup({
         CHILD_REFUSED: child.CHILD_REFUSED,
         CHILD_MISSING: child.CHILD_MISSING,
         CHILD_SEEN: {
-          guard: "childNotObserved",
+          guard: { type: "childStatusChanged", params: ({ event }) => event },
           actions: write(see),
-          description: "The child exists.",
+          description: "The child exists. If a Batch is waiting for its Runtime, the job reports why.",
           meta: { writer: "controller" },
         },
       },

@@ -6,6 +6,7 @@ import type { Batch } from "#api/kinds/batch.ts";
 import type { Items } from "#api/kinds/chunk.ts";
 import { batches } from "#api/resources.ts";
 import type { JobFields } from "#machines/job/status.ts";
+import type { ChildProgress } from "#machines/job-workflow/machine.ts";
 import { resolveReference } from "#workflows/artifacts.ts";
 import { childMeta, shareAnnotations } from "#workflows/child-meta.ts";
 import { scriptVariables } from "#workflows/env.ts";
@@ -25,8 +26,16 @@ export const batchChild: ChildKind<Batch> = {
   find: (context, name) => context.batches?.get(name),
   nameField: (batchName) => ({ batchName }),
   build: buildBatch,
+  wait: waitOfBatch,
   result: endOfBatch,
 };
+
+/** The Batch's own message can name a Pod, which the status of a workflow must not expose. */
+function waitOfBatch({ metadata, spec, status }: Batch): ChildProgress["wait"] {
+  const reason = status?.phase === "Running" ? status.reason : undefined;
+  if (reason === undefined || reason === "BackingOff") return undefined;
+  return { reason, message: `Batch ${metadata.name} is waiting for Runtime ${spec.runtime} (${reason})` };
+}
 
 function itemsOf(context: JobContext, { items, itemsFrom }: BatchWork): { ok: true; items?: Items } | NotBuilt {
   if (itemsFrom !== undefined) {

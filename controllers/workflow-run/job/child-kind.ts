@@ -4,7 +4,7 @@ import type { OwnResource } from "#api/resources.ts";
 import type { Informers } from "#controllers/informers.ts";
 import type { Informer } from "#kube/informer.ts";
 import type { JobFields } from "#machines/job/status.ts";
-import type { ChildName } from "#machines/job-workflow/machine.ts";
+import type { ChildName, ChildProgress } from "#machines/job-workflow/machine.ts";
 import type { CannotStartReason } from "#machines/step/status.ts";
 import type { JobPlan } from "#workflows/plan.ts";
 import type { Found, ObservedState } from "../run/context.ts";
@@ -34,6 +34,8 @@ export interface ChildKind<T extends Child = Child> {
   nameField(name: string): ChildName;
   /** Builds the child that a job's status names. */
   build(context: JobContext, work: JobPlan["work"], job: JobFields): BuiltChild<T>;
+  /** Returns why the child cannot make progress. A child WorkflowRun reports that in its own `status.waiting`. */
+  wait?(child: T): ChildProgress["wait"];
   /** Returns the child's result, or undefined if the child has not finished. */
   result(child: T, job: JobFields, isStopping: boolean): ChildResult | undefined;
 }

@@ -70,8 +70,10 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, JobConte
     if (child === undefined) return undefined;
     const since = firstSeen(context, child);
     if (!context.hasPassed(since + recordChildAfterMs)) return undefined;
-    if (child.metadata.name === job.opened?.batch?.name) return { startTime: timestamp(context.now) };
-    return { startTime: child.metadata.creationTimestamp ?? timestamp(since) };
+    const isContinued = child.metadata.name === job.opened?.batch?.name;
+    const startTime = isContinued ? timestamp(context.now) : (child.metadata.creationTimestamp ?? timestamp(since));
+    const wait = kindOf(context).wait?.(child);
+    return { startTime, ...(wait && { wait }) };
   },
 };
 

@@ -95,6 +95,8 @@ export const jobMatrixOracle = deciding(
 const isSeen = (before: Status) => has(before, "startTime");
 const hasNames = (status: Status) => number(status.collision) < 100;
 
+const waitReason = (event: Move["event"]) => (field(event, "wait") as Status | undefined)?.reason;
+
 const jobWorkflowRules: Oracle = {
   terminal: ends,
   handles: {
@@ -103,7 +105,7 @@ const jobWorkflowRules: Oracle = {
     Queued: always("CANCEL", "SLOTS_SEEN", "RUNTIME_MISSING", "DUE"),
     Running: {
       ...always("CHILD_SUCCEEDED", "CHILD_FAILED", "NAME_TAKEN", "CANCEL", "CHILD_REFUSED", "CHILD_MISSING"),
-      CHILD_SEEN: (before) => !isSeen(before),
+      CHILD_SEEN: (before, event) => !isSeen(before) || before.reason !== waitReason(event),
     },
     Stopping: always("CHILD_ENDED", "CHILD_MISSING"),
   },
@@ -127,6 +129,8 @@ const jobWorkflowRules: Oracle = {
       ...group(move),
       "a job without its Runtime reports why it waits":
         event.type !== "RUNTIME_MISSING" || after.reason === "RuntimeNotFound",
+      "a job reports exactly what its child waits for":
+        event.type !== "CHILD_SEEN" || after.reason === waitReason(event),
       "a job at work names its child": !isActive(after) || has(after, "workflowRunName"),
       "a child is ordered only of a job that is recorded as Running":
         !effects.includes("createChild") || after.phase === "Running",

@@ -14,7 +14,10 @@ const samples: Samples<JobWorkflowEvent> = {
   INPUTS_RESOLVED: [{ type: "INPUTS_RESOLVED", now: at(1) }],
   RUNTIME_MISSING: [{ type: "RUNTIME_MISSING", message }],
   DUE: [{ type: "DUE", workflowRunName, now: at(2) }],
-  CHILD_SEEN: [{ type: "CHILD_SEEN", startTime: "2025-07-06T12:00:03.000000Z" }],
+  CHILD_SEEN: [
+    { type: "CHILD_SEEN", startTime: "2025-07-06T12:00:03.000000Z" },
+    { type: "CHILD_SEEN", startTime: "2025-07-06T12:00:03.000000Z", wait: { reason: "RuntimeNotFound", message } },
+  ],
   CHILD_SUCCEEDED: [
     { type: "CHILD_SUCCEEDED", now: at(9) },
     { type: "CHILD_SUCCEEDED", outputs: { version: "1" }, now: at(9) },
