@@ -1,33 +1,44 @@
+/** Bugs that simulations have found. Each test builds its situation, because any change to the code alters what a seed generates. */
 import { queryObjects } from "node:v8";
 import { expect, test } from "vitest";
-import { explainFailure } from "./failure.ts";
+import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { calmWorld } from "./calm-world.ts";
+import { actionRules } from "./rules/actions.ts";
 import { simulate } from "./simulate.ts";
-import { World } from "./world.ts";
+import { namespace, World } from "./world.ts";
 
-/**
- * Seeds that have revealed a bug, by description. Code changes alter what happens in a world, so each bug also has a dedicated
- * test.
- */
-const seeds: Record<string, number> = {
-  "an agent dies before it has removed the files of an attempt, and the Run is elsewhere when the next one starts": 2101,
-  "a Run and its workspace are deleted while no agent is there": 1349,
-  "a Terminate is seen in the same pass as the end of a step": 294,
-  "a suspended run with a run below it is terminated": 639,
-  "a run is created while its action is being rejected for a missing target": 4266,
-};
-
-test.each(Object.entries(seeds))("%s", async (_, seed) => {
-  const result = await simulate({ seed });
-  if (result.violations.length > 0) expect.fail(await explainFailure(result, { seed }));
+test("a run that is superseded in the same pass in which it times out needs no Stop action", async () => {
+  using calm = await calmWorld({ replicas: 1 }, 10);
+  const { world } = calm;
+  world.addRules(actionRules(world, world.report));
+  const workflow = {
+    concurrency: { group: "deploy", "cancel-in-progress": true },
+    jobs: { a: { "runs-on": "bash", steps: [{ name: "approve", suspend: {} }] } },
+  };
+  await world.user.of(workflows).create({ metadata: { name: "deploy", namespace }, spec: workflow });
+  const spec = { workflowRef: { name: "deploy" }, timeout: "10s" };
+  await world.user.of(workflowRuns).create({ metadata: { name: "old", namespace }, spec });
+  await calm.elapse(9000);
+  // The timer has not fired yet when the new run wakes the old one.
+  world.clock.jump(3000);
+  await world.user.of(workflowRuns).create({ metadata: { name: "new", namespace }, spec });
+  await calm.elapse(3000);
+  expect(world.object(workflowRuns, "old")?.status).toMatchObject({ phase: "Failed", shutdown: "Stop" });
 });
 
-test.each([
-  ["a Run comes while the program of a deleted one is still being ended", 11531],
-  ["a Runtime is deleted between the order of a step and the creation of its Run", 13257],
-  ["the watch falls silent behind the creation of a run that has the turn in its group", 57080],
-  ["a run is superseded in the same pass in which it times out", 59604],
-])("in a short world, %s", async (_, seed) => {
-  expect((await simulate({ seed, seconds: 50 })).violations).toEqual([]);
+test("a run reports that its Batch has no Pod, until the Runtime is scaled up", async () => {
+  using calm = await calmWorld({ replicas: 0 }, 10);
+  const { world } = calm;
+  const jobs = { a: { "runs-on": "bash", batch: { completions: 1, run: "true" } } };
+  await world.user.of(workflowRuns).create({ metadata: { name: "w", namespace }, spec: { jobs } });
+  await calm.elapse(20_000);
+  expect(world.object(workflowRuns, "w")?.status?.waiting).toEqual({
+    reason: "NoReadyPods",
+    message: expect.stringMatching(/^job a: Batch w-a-\w+ is waiting for Runtime bash/),
+  });
+  await world.user.of(runtimes).patch({ name: "bash", namespace }, { spec: { replicas: 1 } });
+  await calm.elapse(20_000);
+  expect(world.object(workflowRuns, "w")?.status?.waiting).toBeUndefined();
 });
 
 test("a finished world is garbage-collected, so that a thread can run thousands", async () => {

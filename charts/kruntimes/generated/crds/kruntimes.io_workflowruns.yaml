@@ -1325,7 +1325,7 @@ spec:
                               type: string
                               format: date-time
                       steps:
-                        description: "Status of each step of the job. Each item of the list can have these fields, which docs/reference/workflow-run.md describes: name, phase, attempt, collision, runName, exitCode, continued, outputs, reason, message, startTime, completionTime, stopTime, pauseTime, title, warnings, gate, steps."
+                        description: "Status of each step of the job. Each item of the list can have these fields, which docs/reference/workflow-run.md describes: name, phase, attempt, collision, runName, exitCode, continued, outputs, reason, message, startTime, completionTime, stopTime, pauseTime, title, warnings, gate, jobStatus, steps."
                         type: array
                         items:
                           type: object
