@@ -27,6 +27,8 @@ interface Accumulator {
   readonly shared: ReturnType<typeof sharedContext>;
   readonly jobs: Record<string, JobStatus>;
   readonly memberships: GroupMemberships;
+  /** The run holds its concurrency group, or has none. */
+  readonly isAdmitted: boolean;
   readonly slots: SlotUsage;
   readonly backlog: Backlog;
   readonly effects: EffectOfJob[];
@@ -47,23 +49,8 @@ export function* advanceJobs(
   const superseded = whySuperseded(status.concurrency?.find(({ job }) => job === undefined));
   // The jobs wait until the run's statechart has handled SUPERSEDED.
   if (superseded !== undefined && !isStopping) return { effects: [] };
-  const memberships = new GroupMemberships(status, context.turns);
-  if (plan.concurrency !== undefined && !isStopping)
-    memberships.join(undefined, plan.concurrency, { ...valuesOf(context) }, context.now);
-  const isAdmitted = plan.concurrency === undefined || hasTurn(memberships.of());
-
-  const shared = sharedContext(context, plan, status, observeRunStop(status, isAdmitted));
-  const result: Accumulator = {
-    shared: { ...shared, isRunAboutToEnd: observeEnding(context, status) !== undefined },
-    jobs: { ...shared.jobs },
-    memberships,
-    slots: new SlotUsage(Object.entries(shared.jobs), memberships),
-    backlog: yield* backlogOf(context, Object.values(shared.jobs)),
-    effects: [],
-    budget: shared.runBudget,
-    changed: false,
-  };
-  for (const id of isAdmitted || isStopping ? plan.order : []) {
+  const result = yield* newAccumulator(context, plan, status);
+  for (const id of result.isAdmitted || isStopping ? plan.order : []) {
     const job = plan.jobs.get(id);
     if (job === undefined || hasEnded(memberOf(result.jobs, id)?.phase)) continue;
     if (job.strategy === undefined) advanceInSlot(result, job, id);
@@ -71,10 +58,31 @@ export function* advanceJobs(
     yield;
   }
 
-  const { jobs, effects, changed } = result;
+  const { jobs, memberships, effects, changed } = result;
   const concurrency = memberships.left(jobs);
   if (!changed && jsonEqual(concurrency, status.concurrency ?? [])) return { effects };
   return { event: { type: "JOBS", jobs, concurrency }, effects };
+}
+
+/** Returns the state before the first job advances. */
+export function* newAccumulator(context: RunContext, plan: WorkflowPlan, status: WorkflowRunStatus): Work<Accumulator> {
+  const memberships = new GroupMemberships(status, context.turns);
+  if (plan.concurrency !== undefined && status.phase !== "Stopping")
+    memberships.join(undefined, plan.concurrency, { ...valuesOf(context) }, context.now);
+  const isAdmitted = plan.concurrency === undefined || hasTurn(memberships.of());
+
+  const shared = sharedContext(context, plan, status, observeRunStop(status, isAdmitted));
+  return {
+    shared: { ...shared, isRunAboutToEnd: observeEnding(context, status) !== undefined },
+    jobs: { ...shared.jobs },
+    memberships,
+    isAdmitted,
+    slots: new SlotUsage(Object.entries(shared.jobs), memberships),
+    backlog: yield* backlogOf(context, Object.values(shared.jobs)),
+    effects: [],
+    budget: shared.runBudget,
+    changed: false,
+  };
 }
 
 interface MatrixLimits {
@@ -82,7 +90,12 @@ interface MatrixLimits {
   readonly instances?: Slots["instances"];
 }
 
-function contextOf(result: Accumulator, job: JobPlan, id = job.id, { stop, instances }: MatrixLimits = {}): JobContext {
+export function contextOf(
+  result: Accumulator,
+  job: JobPlan,
+  id = job.id,
+  { stop, instances }: MatrixLimits = {},
+): JobContext {
   const { shared, jobs, budget, backlog, memberships, slots } = result;
   const running = slots.reserved.has(id) ? slots.running.size : slots.used;
   return {
@@ -125,6 +138,10 @@ function advanceInSlot(result: Accumulator, job: JobPlan, id: string, matrix?: M
   return status;
 }
 
+/** Returns the request that the statechart of a matrix job sends to its unfinished instances. */
+export const matrixStopOf = (result: Accumulator, job: JobPlan): StopRequest | undefined =>
+  advanceMatrixJob(contextOf(result, job)).effects[0]?.request;
+
 /** Starts a matrix job, advances its instances, and ends the job once they have all finished. */
 function* advanceMatrix(result: Accumulator, job: JobPlan): Work<void> {
   const context = contextOf(result, job);
@@ -138,8 +155,7 @@ function* advanceMatrix(result: Accumulator, job: JobPlan): Work<void> {
   const instances = instancesIn(result.jobs, job.id, status.instances ?? 0);
   const { maxParallel: limit = instances.length } = limitsOf(job, context.values, jobValuesOf(context));
   const slots = new SlotUsage(instances, result.memberships);
-  const stopRequest = () => advanceMatrixJob(contextOf(result, job)).effects[0]?.request;
-  let stop = stopRequest();
+  let stop = matrixStopOf(result, job);
   for (const [id, { phase }] of instances) {
     if (hasEnded(phase)) continue;
     yield;
@@ -147,7 +163,7 @@ function* advanceMatrix(result: Accumulator, job: JobPlan): Work<void> {
     const instance = advanceInSlot(result, job, id, { stop, instances: { running: slots.used, limit } });
     slots.set(id, instance);
     // The matrix job's statechart sees each failure before the next instance can start.
-    if (instance.phase === "Failed") stop ??= stopRequest();
+    if (instance.phase === "Failed") stop ??= matrixStopOf(result, job);
   }
   setJob(result, job.id, advanceMatrixJob(contextOf(result, job)).status);
 }

@@ -3,9 +3,21 @@ import { expect } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { ConcurrencyStatus, JobStatus } from "#api/kinds/workflow-run.ts";
 import type { JobTurnEvent, QueueEvent, Slots } from "#machines/job/start.ts";
-import { parseTime } from "#util/time.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { leavingOut } from "../arrangements/turns.ts";
-import { type Case, compiled, containing, ending, now, type Objects, planWith, slots } from "./job-objects.ts";
+import {
+  type Case,
+  compiled,
+  containing,
+  ending,
+  now,
+  type Objects,
+  overdueRun,
+  planWith,
+  slots,
+  suspendedRun,
+  terminatedRun,
+} from "./job-objects.ts";
 
 const done: JobStatus = { phase: "Succeeded" };
 const ifFacts = {
@@ -71,13 +83,8 @@ export function waitingCases<Event extends { readonly type: string }>(
       { ...ifFacts, dependencies, message: containing("if: "), continued: true },
       resolved,
     ],
-    "the run is suspended": [
-      { plan, context: { isSuspended: true } },
-      needsDone,
-      { ...ifTrue, isSuspended: true },
-      resolved,
-    ],
-    "the run is ending": [{ plan, context: { runStop: ending } }, cancel, ...satisfied, resolved],
+    "the run is suspended": [{ plan, ...suspendedRun }, needsDone, { ...ifTrue, isSuspended: true }, resolved],
+    "the run is ending": [{ plan, ...terminatedRun }, cancel, ...satisfied, resolved],
     "the job is not selected": [
       { plan: compiled(bySelection) },
       { ...noNeeds, notSelected: "--job does not select this job" },
@@ -121,9 +128,9 @@ export function groupCases<Event>(
 ): Record<string, Case<Objects, Event | JobTurnEvent | QueueEvent>> {
   const plan = planWith({ ...build, concurrency: { group: "deploy" } });
   const message = "displaced";
-  const member = (phase: ConcurrencyStatus["phase"], group = "deploy"): Objects => ({
+  const member = (phase: ConcurrencyStatus["phase"], more: Partial<ConcurrencyStatus> = {}): Objects => ({
     plan,
-    context: { membership: { phase, group, message } as ConcurrencyStatus },
+    run: { concurrency: [{ job: "build", phase, group: "deploy", joinTime: timestamp(now), message, ...more }] },
   });
   return {
     "the job has not joined its group": [{ plan }, ...satisfied, resolved, { type: "GROUP_NOT_HELD" }],
@@ -135,18 +142,13 @@ export function groupCases<Event>(
       { type: "CANNOT_START", reason: "Superseded", message, now },
     ],
     "the job would wait forever": [
-      {
-        plan,
-        context: {
-          membership: { phase: "Cancelled", group: "deploy", joinTime: "", reason: "ConcurrencyDeadlock", message },
-        },
-      },
+      member("Cancelled", { reason: "ConcurrencyDeadlock" }),
       ...satisfied,
       resolved,
       { type: "CANNOT_START", reason: "ConcurrencyDeadlock", message, now },
     ],
     "the group has no name": [
-      member("Cancelled", ""),
+      member("Cancelled", { group: "" }),
       ...satisfied,
       resolved,
       { type: "CANNOT_START", reason: "ExpressionFailed", message, now },
@@ -157,32 +159,57 @@ export function groupCases<Event>(
 export const slotsSeen = ({ nextAttemptTime }: JobStatus, time = now) =>
   ({ type: "SLOTS_SEEN", ...slots, isBackingOff: time < (parseTime(nextAttemptTime) ?? 0) }) as const;
 
-export function queuedCases<Event>(plan: Objects["plan"], due: (status: JobStatus) => Event) {
+export function queuedCases<Event>(build: JobSpec, due: (status: JobStatus) => Event) {
+  const [plan, cleanup] = [planWith(build), planWith({ ...build, if: "always()" })];
   const at =
-    (offsetMs: number, more: Partial<Slots> = {}) =>
+    (offsetMs: number, objects: Partial<Objects> = {}, facts: Partial<Slots> = {}) =>
     (status: JobStatus): Case<Objects, Event | QueueEvent> => {
       const time = { now: (parseTime(status.nextAttemptTime) ?? now) + offsetMs };
       return [
-        {
-          plan,
-          context: {
-            ...time,
-            slots: { ...slots, ...more },
-            isSuspended: more.isSuspended === true,
-            isRunAboutToEnd: more.isAboutToEnd === true,
-          },
-        },
-        { ...slotsSeen(status, time.now), ...more },
+        { plan, ...objects, ...time },
+        { ...slotsSeen(status, time.now), ...facts },
         { ...due(status), ...time },
       ];
     };
+  const timedOut =
+    (cleanupUsedMs: number) =>
+    (status: JobStatus): Case<Objects, Event | JobTurnEvent | QueueEvent> => [
+      {
+        plan: cleanup,
+        run: { ...terminatedRun.run, reason: "TimedOut", stopTime: timestamp(now - 400_000) },
+        jobs: { left: { ...done, completionTime: timestamp(now - cleanupUsedMs) } },
+      },
+      {
+        ...cancel,
+        reason: "TimedOut",
+        allowsCleanup: true,
+        checksStatus: true,
+        value: true,
+        trueWithoutStop: true,
+        cleanupUsedMs,
+      },
+      slotsSeen(status),
+      due(status),
+    ];
+  const others = {
+    a: { phase: "Running" },
+    b: { phase: "Stopping" },
+    matrix: { phase: "Running", instances: 1 },
+  } as const;
   return {
     "the attempt is due": at(0),
     "the attempt is almost due": at(-1),
-    "max-parallel is reached": at(0, { instances: { running: 2, limit: 2 } }),
-    "the run is suspended": at(0, { isSuspended: true }),
-    "the run is about to end": at(0, { isAboutToEnd: true }),
+    "spec.parallelism is reached": at(
+      0,
+      { spec: { parallelism: 2 }, jobs: others },
+      { jobs: { running: 2, limit: 2 } },
+    ),
+    "the run is suspended": at(0, suspendedRun, { isSuspended: true }),
+    "the parent run is suspended": at(0, { seen: { heldBy: "parent" } }, { isSuspended: true }),
+    "the run is about to end": at(0, overdueRun, { isAboutToEnd: true }),
     "the run is ending": (status: JobStatus) =>
-      [{ plan, context: { runStop: ending } }, cancel, slotsSeen(status), due(status)] as const,
+      [{ plan, ...terminatedRun }, cancel, slotsSeen(status), due(status)] as const,
+    "the deadline of a cleanup job is near": timedOut(299_999),
+    "the deadline of a cleanup job is reached": timedOut(300_000),
   };
 }

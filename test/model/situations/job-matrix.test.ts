@@ -4,7 +4,17 @@ import { jobMatrixObservers } from "#controllers/workflow-run/job/observe-matrix
 import { type JobMatrixEvent, jobMatrixMachine } from "#machines/job-matrix/machine.ts";
 import { job, step } from "../arrangements/workflow-stage.ts";
 import { satisfied, sentByRetry, waitingCases } from "./job-cases.ts";
-import { type Case, containing, ending, inPhases, jobContextOf, now, type Objects, planWith } from "./job-objects.ts";
+import {
+  type Case,
+  containing,
+  ending,
+  inPhases,
+  jobContextOf,
+  now,
+  type Objects,
+  planWith,
+  terminatedRun,
+} from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";
 
 const build = job([step("test"), step("package")], { strategy: { matrix: { n: [1, 2] } } });
@@ -65,7 +75,7 @@ testObservers("job-matrix", {
       "the instances succeeded": second("Succeeded", { outputs }),
       "the outputs do not fit": second("Succeeded", {}, { bytesLeft: 0 }),
       "an instance failed": second("Failed", { outputs }),
-      "the run is ending": second("Cancelled", { outputs, ending }, { context: { runStop: ending } }),
+      "the run is ending": second("Cancelled", { outputs, ending }, terminatedRun),
     }),
   }),
   sentBy: sentByRetry,

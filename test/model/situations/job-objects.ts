@@ -3,16 +3,18 @@ import { expect } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
-import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { advanceMatrixJob } from "#controllers/workflow-run/job/advance.ts";
-import { type JobContext, storedJobContext } from "#controllers/workflow-run/job/context.ts";
+import type { JobStatus, StepStatus, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { contextOf, matrixStopOf, newAccumulator } from "#controllers/workflow-run/job/advance-jobs.ts";
+import type { JobContext } from "#controllers/workflow-run/job/context.ts";
 import type { Found, ObservedState } from "#controllers/workflow-run/run/context.ts";
 import { freeBytes } from "#controllers/workflow-run/status/budget.ts";
 import { passTime } from "#kube/pass-time.ts";
 import { seenOf } from "#test/support/large-workflows.ts";
-import { parseTime } from "#util/time.ts";
+import { parseTime, timestamp } from "#util/time.ts";
+import { finish } from "#util/work.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import { planOf } from "#workflows/matrix.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
 import { calledWorkflows } from "../arrangements/turns.ts";
 import { job, step } from "../arrangements/workflow-stage.ts";
@@ -21,7 +23,11 @@ export const now = 1_751_803_201_000;
 export const owner = { metadata: { name: "ci", namespace: "default", uid: "uid" }, spec: {} };
 export const invalid = "${{ fromJSON('{') }}";
 export const podLost = "the job's Pod was lost, along with its files";
-export const ending = { reason: "TimedOut", message: "too late" } as const;
+export const ending = { reason: "Terminated", message: "not needed" } as const;
+export const terminatedRun = { run: { phase: "Stopping", ...ending } } as const;
+export const suspendedRun = { run: { phase: "Suspended" } } as const;
+/** The run has exceeded its timeout, which its status does not show yet. */
+export const overdueRun = { spec: { timeout: "1s" }, run: { startTime: timestamp(now - 1000) } };
 export const slots = { jobs: { running: 0 }, isSuspended: false, isAboutToEnd: false };
 export const containing = (text: string): string => expect.stringContaining(text);
 
@@ -44,12 +50,13 @@ export function planWith(build: JobSpec, action?: ActionSpec): Compiled<Workflow
 export interface Objects {
   readonly plan: Compiled<WorkflowPlan>;
   readonly id?: string;
+  readonly spec?: WorkflowRunSpec;
   readonly run?: Partial<WorkflowRunStatus>;
   /** By default, the dependencies have succeeded. */
   readonly jobs?: Readonly<Record<string, JobStatus>>;
   readonly workspace?: "Lost" | "foreign" | "absent" | "refused";
   readonly seen?: Partial<ObservedState>;
-  readonly context?: Partial<JobContext>;
+  readonly now?: number;
   /** The job in the API server, if it has changed since it was stored. */
   readonly stored?: JobStatus | undefined;
   /** The number of bytes by which the status may still grow. */
@@ -66,14 +73,16 @@ export function ownedRun(name: string, status?: Run["status"], spec: Partial<Run
   };
 }
 
+/** Derives the job's context from the objects, with the controller's own code. */
 export function jobContextOf(status: JobStatus, objects: Objects): JobContext {
   const { plan, id = "build", workspace = "Bound", bytesLeft } = objects;
   const done = { phase: "Succeeded" } as const;
   const jobs: Record<string, JobStatus> = { root: done, left: done, right: done, [id]: status, ...objects.jobs };
   const name = workspaceName(status);
+  const runStatus: WorkflowRunStatus = { phase: "Running", jobs, ...objects.run };
   const seen: ObservedState = {
     ...empty,
-    run: { ...owner, status: { phase: "Running", jobs, ...objects.run } },
+    run: { ...owner, spec: objects.spec ?? {}, status: runStatus },
     source: { kind: "plan", compiled: plan, inputs: {} },
     workspaces: new Map(
       workspace === "absent" || workspace === "refused"
@@ -93,18 +102,16 @@ export function jobContextOf(status: JobStatus, objects: Objects): JobContext {
     refused: new Map(workspace === "refused" ? [[name, "no quota"]] : []),
     ...objects.seen,
   };
-  const runContext = { ...seen, ...passTime(objects.context?.now ?? now) };
-  const context = storedJobContext(runContext, id);
-  if (!context) throw new RangeError(`there is no job ${id}: ${JSON.stringify(plan)}`);
-  const matrix = context.instance && jobs.build && storedJobContext(runContext, "build");
+  const subject = plan.ok && planOf(plan.plan, id);
+  if (!subject) throw new RangeError(`there is no job ${id}: ${JSON.stringify(plan)}`);
+  const state = finish(newAccumulator({ ...seen, ...passTime(objects.now ?? now) }, plan.plan, runStatus));
+  const context = contextOf(state, subject, id, id === subject.id ? {} : { stop: matrixStopOf(state, subject) });
   return {
     ...context,
-    ...(matrix && { matrixStop: advanceMatrixJob(matrix).effects[0]?.request }),
     ...(bytesLeft !== undefined && { runBudget: context.runBudget.minus(freeBytes(seen.run.status) - bytesLeft) }),
     ...("stored" in objects && {
       run: { ...owner, status: { phase: "Running", jobs: objects.stored ? { [id]: objects.stored } : {} } },
     }),
-    ...objects.context,
   };
 }
 

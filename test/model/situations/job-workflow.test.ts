@@ -25,6 +25,7 @@ import {
   type Objects,
   owner,
   planWith,
+  terminatedRun,
 } from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";
 
@@ -67,7 +68,7 @@ testObservers("job-workflow", {
       ],
     }),
     ...phases(["Queued"], jobContextOf, {
-      ...queuedCases(plan, (status) => ({ type: "DUE" as const, workflowRunName: nameOf(status), now })),
+      ...queuedCases(build, (status) => ({ type: "DUE" as const, workflowRunName: nameOf(status), now })),
       "the Runtime is missing": (status) => [
         batch,
         slotsSeen(status),
@@ -78,7 +79,7 @@ testObservers("job-workflow", {
     ...phases(["Running", "Stopping"], jobContextOf, {
       "the child was just requested": [{ plan, stored: undefined }],
       "the child is missing": [{ plan }, missing],
-      "the run is ending": [{ plan, context: { runStop: ending } }, missing, cancel],
+      "the run is ending": [{ plan, ...terminatedRun }, missing, cancel],
       "the child is rejected": ({ workflowRunName = "" }) => [
         { plan, seen: { refused: new Map([[workflowRunName, "no quota"]]) } },
         missing,

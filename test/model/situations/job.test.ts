@@ -29,7 +29,9 @@ import {
   planWith,
   podLost,
   stoppingParent,
+  suspendedRun,
   suspension,
+  terminatedRun,
   workspaceName,
 } from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";
@@ -105,7 +107,7 @@ const after =
   (status: JobStatus): Case<Objects, JobEvent> => {
     const time = { now: Number(parseTime(status.startTime)) + ms };
     return [
-      { plan, context: time },
+      { plan, ...time },
       finished(status, { outputs, ...time }),
       ms === 30_000 && { type: "TIME_OUT", message: "the job took longer than 30s", ...time },
     ];
@@ -117,11 +119,30 @@ const stoppingFor =
     const time = { now: (parseTime(status.stopTime) ?? now) + ms };
     const parent = stoppingParent(status, true, time.now);
     return [
-      { plan, context: time },
+      { plan, ...time },
       !isActive(status) && { type: "STEPS_ENDED", stopping: [parent], outputs, ...time },
       { ...suspension(false), ...time },
     ];
   };
+
+/** The Runs of 26 jobs are being created, 30 wait for a slot in the job's Runtime, and 5 wait for another Runtime. */
+function backlog(): Objects {
+  const names = Array.from({ length: 61 }, (_, index) => `job-${index}`);
+  const started = (runName: string): JobStatus => ({
+    phase: "Running",
+    steps: [{ name: "test", phase: "Running", runName }],
+  });
+  const waiting = (name: string, index: number) =>
+    [
+      name,
+      ownedRun(name, { phase: "Pending", reason: "InsufficientCapacity" }, { runtime: index < 30 ? "bash" : "other" }),
+    ] as const;
+  return {
+    plan,
+    jobs: Object.fromEntries(names.map((name) => [name, started(name)])),
+    seen: { runs: new Map(names.slice(26).map(waiting)) },
+  };
+}
 
 const outputError = (status: JobStatus, reason: string) =>
   !some(status, "Failed", "Cancelled") && { reason, message: containing("output") };
@@ -133,18 +154,7 @@ testObservers("job", {
       ...instanceCases(build, resolved),
       ...groupCases(build, resolved),
       "started jobs are waiting": [
-        {
-          plan,
-          context: {
-            backlog: {
-              inTransit: 26,
-              waitingForSlot: new Map([
-                ["bash", 30],
-                ["other", 5],
-              ]),
-            },
-          },
-        },
+        backlog(),
         ...satisfied,
         resolved,
         { type: "BACKLOG_SEEN", backlog: 56, inGroup: false },
@@ -157,7 +167,7 @@ testObservers("job", {
         { type: "CANNOT_START", reason: "StatusTooLarge", message: containing("2 more steps"), now },
       ],
       "the matrix has reserved the space": [
-        { plan, bytesLeft: 0, context: { instance: { job: "build", index: 0, total: 1, values: {} } } },
+        { plan: planWith({ ...build, strategy: { matrix: { n: [1] } } }), id: "build.0", bytesLeft: 0 },
         ...satisfied,
         resolved,
       ],
@@ -181,7 +191,7 @@ testObservers("job", {
       ],
     }),
     ...phases(["Queued"], jobContextOf, {
-      ...queuedCases(plan, () => due),
+      ...queuedCases(build, () => due),
       "the job is not stored yet": requestedNow(() => undefined),
       "the workspace was just requested": requestedNow(({ steps: _, ...status }) => status),
       "the workspace was just renamed": requestedNow((status) => ({ ...status, collision: 50 })),
@@ -198,7 +208,7 @@ testObservers("job", {
       "the timeout is near": after(29_999),
       "the timeout is reached": after(30_000),
       "the run is ending": (status) => [
-        { plan: retrying, context: { runStop: ending } },
+        { plan: retrying, ...terminatedRun },
         cancel,
         finished(status, { outputs, ...retry, isEnding: true }),
       ],
@@ -215,7 +225,7 @@ testObservers("job", {
       "the cleanup deadline is near": stoppingFor(299_999),
       "the cleanup deadline is reached": stoppingFor(300_000),
       "the files of a suspended run are lost, with attempts left": (status) => [
-        { plan: retrying, workspace: "Lost", context: { isSuspended: true } },
+        { plan: retrying, workspace: "Lost", ...suspendedRun },
         suspension(true),
         !isActive(status) && { type: "STEPS_ENDED", stopping: [stoppingParent(status, false)], outputs, ...retry, now },
       ],

@@ -4,7 +4,7 @@ import { stepActionObservers } from "#controllers/workflow-run/step/observe-acti
 import { type StepActionEvent, stepActionMachine } from "#machines/step-action/machine.ts";
 import type { StoppingParent } from "#machines/work/cleanup.ts";
 import type { ActionWork } from "#workflows/plan.ts";
-import { type Case, inPhases, now, podLost, stoppingParent, suspension } from "./job-objects.ts";
+import { type Case, inPhases, now, podLost, stoppingParent, suspendedRun, suspension } from "./job-objects.ts";
 import { observed, testObservers } from "./situations.ts";
 import {
   cancelAfter,
@@ -37,7 +37,7 @@ const ended = (status: StepStatus, parents: StoppingParent[]): StepActionEvent |
 const after =
   (ms: number) =>
   (status: StepStatus): Case<StepObjects, StepActionEvent> => [
-    { plan: limited, context: { now: now + ms } },
+    { plan: limited, now: now + ms },
     finished(status, { now: now + ms, ...(some(status, "Failed") && { continued: true }) }),
     ms === 30_000 && {
       type: "TIME_OUT",
@@ -82,7 +82,7 @@ testObservers("step-action", {
     ...phases(["Stopping"], stepContextOf, {
       "the job continues": (status) => [{ plan }, ended(status, [stoppingParent(status)]), suspension(false)],
       "the job cleans up in a suspended run": (status) => [
-        { plan, job: stopping, context: { isSuspended: true } },
+        { plan, job: stopping, ...suspendedRun },
         status.reason === "Timeout"
           ? ended(status, [stoppingJob("Stopping"), stoppingParent(status)])
           : ended(status, [stoppingJob("Stopping")]),

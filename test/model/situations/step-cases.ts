@@ -5,7 +5,18 @@ import type { TurnEvent } from "#machines/step/start.ts";
 import { timestamp } from "#util/time.ts";
 import type { StepPlan } from "#workflows/plan.ts";
 import { job, step } from "../arrangements/workflow-stage.ts";
-import { type Case, containing, ending, jobContextOf, now, type Objects, planWith } from "./job-objects.ts";
+import {
+  type Case,
+  containing,
+  ending,
+  jobContextOf,
+  now,
+  type Objects,
+  overdueRun,
+  planWith,
+  suspendedRun,
+  terminatedRun,
+} from "./job-objects.ts";
 
 /** The objects around the second step of a job. */
 export interface StepObjects extends Objects {
@@ -70,13 +81,17 @@ export function turnCases<Event>(subject: StepSpec, due: Event): Record<string, 
   const tolerates = subject.suspend === undefined;
   return {
     "the step is due": reports({ value: true }, {}),
-    "the run is suspended": reports({ value: true, isSuspended: true }, { context: { isSuspended: true } }),
-    "the job is about to end": reports({ value: true, isAboutToEnd: true }, { context: { isRunAboutToEnd: true } }),
+    "the run is suspended": reports({ value: true, isSuspended: true }, suspendedRun),
+    "the job is about to end": reports({ value: true, isAboutToEnd: true }, overdueRun),
     "an earlier step failed": reports({ value: false, failedStep: "first" }, { first: { phase: "Failed" } }),
     "the job is stopping": reports({ ...cleanup, value: false }, { job: stopping }),
     "the cleanup deadline is reached": reports(
       { ...cleanup, stopping: [stoppingJob("Waiting", 300_000)], value: false },
       { job: stoppedAgo(300_000) },
+    ),
+    "the run is terminated": reports(
+      { ...cleanup, stopping: [{ ...stoppingJob("Waiting"), isTerminating: true }], value: false },
+      { job: stopping, ...terminatedRun },
     ),
     "the step cleans up": reports(
       { ...cleanup, value: true, checksStatus: true, message: containing("cancelled()") },

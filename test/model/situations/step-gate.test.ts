@@ -50,9 +50,9 @@ testObservers("step-gate", {
         { plan, job: stopping },
         { type: "CANCEL", now },
       ],
-      "the deadline is near": [{ plan, context: { now: deadline.now - 1 } }],
+      "the deadline is near": [{ plan, now: deadline.now - 1 }],
       "the deadline is reached": ({ gate }) => [
-        { plan, context: deadline },
+        { plan, ...deadline },
         gate?.deadline !== undefined && {
           type: "DEADLINE_PASSED",
           outputs: { ok: "yes" },
@@ -61,7 +61,7 @@ testObservers("step-gate", {
         },
       ],
       "an output has no default": ({ gate }) => [
-        { plan: noDefault, context: deadline },
+        { plan: noDefault, ...deadline },
         gate?.deadline !== undefined && { type: "DEADLINE_PASSED", message: containing("build/step"), ...deadline },
       ],
     }),
