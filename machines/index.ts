@@ -8,7 +8,7 @@ import type { Kind } from "#api/crd/kinds.ts";
 import { timestamp } from "#util/time.ts";
 import { attemptMachine, newAttempt } from "./attempt/machine.ts";
 import { batchMachine, batchStatus, restoreBatch } from "./batch/machine.ts";
-import { concurrencyMachine, concurrencyStatus, restoreConcurrency } from "./concurrency/machine.ts";
+import { concurrencyMachine, concurrencyStatus, newMembership, restoreConcurrency } from "./concurrency/machine.ts";
 import { functionMachine, functionStatus, restoreFunction } from "./function/machine.ts";
 import { jobMachine, jobStatus, restoreJob } from "./job/machine.ts";
 import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "./job-matrix/machine.ts";
@@ -46,108 +46,51 @@ export interface Lifecycle {
   readonly persistence?: Persistence;
 }
 
+function storedLifecycle<Status, Snapshot extends AnyMachineSnapshot>(
+  machine: AnyStateMachine,
+  [kind, path = ""]: readonly [kind: Kind, path?: string],
+  restore: (status: Status) => Snapshot,
+  toStatus: (snapshot: Snapshot) => object,
+  initial?: Status,
+): Lifecycle {
+  const persistence: Persistence = { kind, path, restore, toStatus };
+  return { name: machine.id, machine, initial: () => persistence.restore(initial), persistence };
+}
+
 export const lifecycles: readonly Lifecycle[] = [
-  {
-    name: "run",
-    machine: runMachine,
-    initial: () => restoreRun(undefined),
-    persistence: { kind: "Run", path: "", restore: restoreRun, toStatus: runStatus },
-  },
+  storedLifecycle(runMachine, ["Run"], restoreRun, runStatus),
   { name: "attempt", machine: attemptMachine, initial: newAttempt },
   { name: "session", machine: sessionMachine, initial: newSession },
   { name: "session-operation", machine: sessionOperationMachine, initial: newSessionOperation },
-  {
-    name: "function",
-    machine: functionMachine,
-    initial: () => restoreFunction(undefined),
-    persistence: { kind: "Function", path: "", restore: restoreFunction, toStatus: functionStatus },
-  },
-  {
-    name: "batch",
-    machine: batchMachine,
-    initial: () => restoreBatch(undefined),
-    persistence: { kind: "Batch", path: "", restore: restoreBatch, toStatus: batchStatus },
-  },
-  {
-    name: "persistent-workspace",
-    machine: persistentWorkspaceMachine,
-    initial: () => restorePersistentWorkspace(undefined),
-    persistence: {
-      kind: "PersistentWorkspace",
-      path: "",
-      restore: restorePersistentWorkspace,
-      toStatus: persistentWorkspaceStatus,
-    },
-  },
-  {
-    name: "workflow-run",
-    machine: workflowRunMachine,
-    initial: () => restoreWorkflowRun(undefined),
-    persistence: { kind: "WorkflowRun", path: "", restore: restoreWorkflowRun, toStatus: workflowRunStatus },
-  },
-  {
-    name: "job",
-    machine: jobMachine,
-    initial: () => restoreJob(undefined),
-    persistence: { kind: "WorkflowRun", path: "jobs.*", restore: restoreJob, toStatus: jobStatus },
-  },
-  {
-    name: "job-matrix",
-    machine: jobMatrixMachine,
-    initial: () => restoreJobMatrix(undefined),
-    persistence: { kind: "WorkflowRun", path: "jobs.*", restore: restoreJobMatrix, toStatus: jobMatrixStatus },
-  },
-  {
-    name: "job-workflow",
-    machine: jobWorkflowMachine,
-    initial: () => restoreJobWorkflow(undefined),
-    persistence: { kind: "WorkflowRun", path: "jobs.*", restore: restoreJobWorkflow, toStatus: jobWorkflowStatus },
-  },
-  {
-    name: "step-action",
-    machine: stepActionMachine,
-    initial: () => restoreStepAction(newStep("step")),
-    persistence: {
-      kind: "WorkflowRun",
-      path: "jobs.*.steps[]",
-      restore: restoreStepAction,
-      toStatus: stepActionStatus,
-    },
-  },
-  {
-    name: "step",
-    machine: stepMachine,
-    initial: () => restoreStep(newStep("step")),
-    persistence: { kind: "WorkflowRun", path: "jobs.*.steps[]", restore: restoreStep, toStatus: stepStatus },
-  },
-  {
-    name: "step-gate",
-    machine: stepGateMachine,
-    initial: () => restoreStepGate(newStep("step")),
-    persistence: { kind: "WorkflowRun", path: "jobs.*.steps[]", restore: restoreStepGate, toStatus: stepGateStatus },
-  },
-  {
-    name: "concurrency",
-    machine: concurrencyMachine,
-    initial: () => restoreConcurrency({ phase: "Pending", group: "group", joinTime: timestamp(0) }),
-    persistence: {
-      kind: "WorkflowRun",
-      path: "concurrency[]",
-      restore: restoreConcurrency,
-      toStatus: concurrencyStatus,
-    },
-  },
-  {
-    name: "workflow-action",
-    machine: workflowActionMachine,
-    initial: () => restoreWorkflowAction(undefined),
-    persistence: {
-      kind: "WorkflowAction",
-      path: "",
-      restore: restoreWorkflowAction,
-      toStatus: workflowActionStatus,
-    },
-  },
+  storedLifecycle(functionMachine, ["Function"], restoreFunction, functionStatus),
+  storedLifecycle(batchMachine, ["Batch"], restoreBatch, batchStatus),
+  storedLifecycle(
+    persistentWorkspaceMachine,
+    ["PersistentWorkspace"],
+    restorePersistentWorkspace,
+    persistentWorkspaceStatus,
+  ),
+  storedLifecycle(workflowRunMachine, ["WorkflowRun"], restoreWorkflowRun, workflowRunStatus),
+  storedLifecycle(jobMachine, ["WorkflowRun", "jobs.*"], restoreJob, jobStatus),
+  storedLifecycle(jobMatrixMachine, ["WorkflowRun", "jobs.*"], restoreJobMatrix, jobMatrixStatus),
+  storedLifecycle(jobWorkflowMachine, ["WorkflowRun", "jobs.*"], restoreJobWorkflow, jobWorkflowStatus),
+  storedLifecycle(
+    stepActionMachine,
+    ["WorkflowRun", "jobs.*.steps[]"],
+    restoreStepAction,
+    stepActionStatus,
+    newStep("step"),
+  ),
+  storedLifecycle(stepMachine, ["WorkflowRun", "jobs.*.steps[]"], restoreStep, stepStatus, newStep("step")),
+  storedLifecycle(stepGateMachine, ["WorkflowRun", "jobs.*.steps[]"], restoreStepGate, stepGateStatus, newStep("step")),
+  storedLifecycle(
+    concurrencyMachine,
+    ["WorkflowRun", "concurrency[]"],
+    restoreConcurrency,
+    concurrencyStatus,
+    newMembership({ group: "group", joinTime: timestamp(0) }),
+  ),
+  storedLifecycle(workflowActionMachine, ["WorkflowAction"], restoreWorkflowAction, workflowActionStatus),
 ];
 
 /** Returns the statechart with the given name. */

@@ -9,8 +9,7 @@ import { join } from "node:path";
 import { kinds } from "#api/crd/kinds.ts";
 import { type Lifecycle, lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
-import { transitionTable } from "#machines/lib/transition-rules.ts";
-import { writerTables } from "#machines/policies/transition-policy.ts";
+import { transitionTable, writerTables } from "#machines/lib/transition-table.ts";
 import type { Released } from "#machines/released.ts";
 
 const path = "machines/released/charts.json";

@@ -3,7 +3,7 @@ import type { RunStatus } from "#api/kinds/run.ts";
 import { limitReasons } from "#api/limits.ts";
 import { parseTime } from "#util/time.ts";
 import { flatten } from "../lib/flatten.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import type { MachineTypes } from "../lib/meta.ts";
 import { remember } from "../lib/write.ts";
 import * as moves from "./context.ts";
 import type { AttemptEffect, AttemptEvent } from "./events.ts";
@@ -12,13 +12,7 @@ import { noOutcome, wasInterrupted } from "./outcome.ts";
 export type { AttemptEffect, AttemptEvent };
 
 const base = setup({
-  types: {
-    context: {} as moves.AttemptContext,
-    events: {} as AttemptEvent,
-    emitted: {} as AttemptEffect,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as MachineTypes<moves.AttemptContext, AttemptEvent, AttemptEffect>,
   actions: {
     claim: emit({ type: "claim" }),
     prepare: emit({ type: "prepare" }),
@@ -46,6 +40,13 @@ const base = setup({
     hasOutcome: ({ context }) => context.outcome !== undefined,
   },
 });
+
+const discardOutcome = {
+  target: "Done",
+  actions: ["cleanup", "forget"],
+  description: "Another component has already recorded the outcome of the Run, or the Run was deleted.",
+  meta: { writer: "agent" },
+} as const;
 
 const chart = base.createStateConfig({
   states: {
@@ -347,12 +348,7 @@ const chart = base.createStateConfig({
             "The outputs are invalid or exceed a limit. The status message mentions the problem, but the Run keeps its original failure reason.",
           meta: { writer: "agent" },
         },
-        FENCED: {
-          target: "Done",
-          actions: ["cleanup", "forget"],
-          description: "Another component has already recorded the outcome of the Run, or the Run was deleted.",
-          meta: { writer: "agent" },
-        },
+        FENCED: discardOutcome,
       },
     },
     Reporting: {
@@ -364,12 +360,7 @@ const chart = base.createStateConfig({
           description: "The outcome is stored. The attempt's files and the executor's record of it can be removed.",
           meta: { writer: "agent" },
         },
-        FENCED: {
-          target: "Done",
-          actions: ["cleanup", "forget"],
-          description: "Another component has already recorded the outcome of the Run, or the Run was deleted.",
-          meta: { writer: "agent" },
-        },
+        FENCED: discardOutcome,
       },
     },
     Done: { tags: ["terminal"], description: "The agent has finished with this attempt." },

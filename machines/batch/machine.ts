@@ -1,6 +1,6 @@
 import { type SnapshotFrom, setup } from "xstate";
 import { BatchStatus } from "#api/kinds/batch.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import * as moves from "./status.ts";
@@ -37,18 +37,8 @@ interface Requested {
 const areDone = ({ pending, activeChunks, storeWork }: Items): boolean =>
   pending === 0 && activeChunks === 0 && storeWork === undefined;
 
-export interface BatchContext {
-  /** The status without the phase, which is the state. */
-  status: moves.BatchFields;
-}
-
 const base = setup({
-  types: {
-    context: {} as BatchContext,
-    events: {} as BatchEvent,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<moves.BatchFields, BatchEvent>,
   guards: {
     /** Every item has succeeded, no chunk is active, and nothing is left to list or combine. */
     allSucceeded: (_, items: Items) => areDone(items) && items.failed === 0,

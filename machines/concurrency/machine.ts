@@ -1,6 +1,6 @@
 import { setup } from "xstate";
 import { ConcurrencyStatus } from "#api/kinds/workflow-run.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
@@ -65,12 +65,7 @@ function cancel(fields: Fields, group: GroupFacts): Fields {
 
 /** The state of a WorkflowRun or a job in its concurrency group. */
 export const concurrencyMachine = setup({
-  types: {
-    context: {} as { status: Fields },
-    events: {} as ConcurrencyEvent,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<Fields, ConcurrencyEvent>,
   guards: {
     /** An enclosing job or run is in the same group. */
     parentIsInSameGroup: ({ context }, { enclosingGroups }: GroupFacts) =>

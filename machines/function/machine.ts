@@ -1,6 +1,6 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import { FunctionStatus } from "#api/kinds/function.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import * as moves from "./status.ts";
@@ -21,19 +21,8 @@ interface Rollout extends moves.Replicas {
 
 export type FunctionEffect = { type: "removeFinalizer" };
 
-export interface FunctionContext {
-  /** The status without the phase, which is the state. */
-  status: moves.FunctionFields;
-}
-
 const base = setup({
-  types: {
-    context: {} as FunctionContext,
-    events: {} as FunctionEvent,
-    emitted: {} as FunctionEffect,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<moves.FunctionFields, FunctionEvent, FunctionEffect>,
   actions: { removeFinalizer: emit({ type: "removeFinalizer" }) },
   guards: {
     /** The template differs from the latest revision. */

@@ -6,8 +6,8 @@ import type { StopRequest } from "../job/cancel.ts";
 import { newJob } from "../job/machine.ts";
 import { awaitsNeeds, failsByIf, finished, type JobTurnEvent, needsGuards, skipsByIf } from "../job/start.ts";
 import * as moves from "../job/status.ts";
-import { flatten } from "../lib/flatten.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import { withParent } from "../lib/flatten.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { notSucceeded } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
@@ -79,20 +79,9 @@ function cancel(fields: moves.JobFields, seen: Instances): moves.JobFields {
   return moves.stopped({ ...fields, ...seen.ending }, seen);
 }
 
-export interface JobMatrixContext {
-  /** The status without the phase, which is the state. */
-  status: moves.JobFields;
-}
-
 /** The lifecycle of a matrix job. Its instances are separate entries in `status.jobs`. */
 export const jobMatrixMachine = setup({
-  types: {
-    context: {} as JobMatrixContext,
-    events: {} as JobMatrixEvent,
-    emitted: {} as JobMatrixEffect,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<moves.JobFields, JobMatrixEvent, JobMatrixEffect>,
   actions: {
     cancelInstances: emit((_, event: Instances): JobMatrixEffect => {
       const message = `job ${failFastTrigger(event)?.[0]} failed, so fail-fast cancelled the other instances`;
@@ -172,21 +161,14 @@ export const jobMatrixMachine = setup({
         ],
       },
     },
-    ...flatten({
-      states: {
-        Finished: {
-          ...finished,
-          states: {
-            Succeeded: { tags: ["terminal"], description: "Every instance succeeded." },
-            Failed: { tags: ["terminal"], description: "An instance failed, or the matrix could not be evaluated." },
-            Cancelled: {
-              tags: ["terminal"],
-              description: "The instances were cancelled because the workflow was stopping.",
-            },
-            Skipped: { tags: ["terminal"], description: "The job did not run." },
-          },
-        },
+    ...withParent("Finished", finished, {
+      Succeeded: { tags: ["terminal"], description: "Every instance succeeded." },
+      Failed: { tags: ["terminal"], description: "An instance failed, or the matrix could not be evaluated." },
+      Cancelled: {
+        tags: ["terminal"],
+        description: "The instances were cancelled because the workflow was stopping.",
       },
+      Skipped: { tags: ["terminal"], description: "The job did not run." },
     }),
   },
 });

@@ -20,8 +20,8 @@ import {
 } from "../job/start.ts";
 import * as moves from "../job/status.ts";
 import { type InstanceFailedReason, instanceFailedReasons } from "../job-matrix/machine.ts";
-import { flatten } from "../lib/flatten.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import { withParent } from "../lib/flatten.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import { type AbsenceEvent, childGuards, followsChild } from "../work/child.ts";
@@ -64,11 +64,6 @@ export type JobWorkflowEffect =
   /** Create the child. An existing object with that name and the right owner reference is reused. */
   { type: "createChild"; name: string };
 
-export interface JobWorkflowContext {
-  /** The status without the phase, which is the state. */
-  status: moves.JobFields;
-}
-
 /** Queues the job once everything that it needs is available. */
 function queue(fields: moves.JobFields): moves.JobFields {
   return { ...fields, attempt: fields.attempt ?? 1 };
@@ -110,13 +105,7 @@ const child = followsChild({
 
 /** The lifecycle of a job that calls a reusable Workflow or runs a Batch. It creates one child and follows it until it ends. */
 export const jobWorkflowMachine = setup({
-  types: {
-    context: {} as JobWorkflowContext,
-    events: {} as JobWorkflowEvent,
-    emitted: {} as JobWorkflowEffect | JoinGroup,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<moves.JobFields, JobWorkflowEvent, JobWorkflowEffect | JoinGroup>,
   actions: {
     joinGroup: emit({ type: "joinGroup" }),
     createChild: emit(({ context }) => ({
@@ -233,21 +222,14 @@ export const jobWorkflowMachine = setup({
         },
       },
     },
-    ...flatten({
-      states: {
-        Finished: {
-          ...finished,
-          states: {
-            Succeeded: { tags: ["terminal"], description: "The child succeeded." },
-            Failed: { tags: ["terminal"], description: "The child failed, was deleted, or could not be created." },
-            Cancelled: {
-              tags: ["terminal"],
-              description: "The child was cancelled because the workflow was stopping.",
-            },
-            Skipped: { tags: ["terminal"], description: "The job did not run." },
-          },
-        },
+    ...withParent("Finished", finished, {
+      Succeeded: { tags: ["terminal"], description: "The child succeeded." },
+      Failed: { tags: ["terminal"], description: "The child failed, was deleted, or could not be created." },
+      Cancelled: {
+        tags: ["terminal"],
+        description: "The child was cancelled because the workflow was stopping.",
       },
+      Skipped: { tags: ["terminal"], description: "The job did not run." },
     }),
   },
 });

@@ -1,6 +1,6 @@
 import type { SnapshotFrom } from "xstate";
 import { JobStatus } from "#api/kinds/workflow-run.ts";
-import { flatten } from "../lib/flatten.ts";
+import { withParent } from "../lib/flatten.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import { followsSteps, withCause } from "../work/chain.ts";
@@ -198,18 +198,11 @@ export const jobMachine = charts.createMachine({
         SUSPENSION_SEEN: pausesCleanup<moves.JobFields>(),
       },
     },
-    ...flatten({
-      states: {
-        Finished: {
-          ...finished,
-          states: {
-            Succeeded: { tags: ["terminal"], description: "Every step succeeded." },
-            Failed: { tags: ["terminal"], description: "A step failed, or the job could not start or continue." },
-            Cancelled: { tags: ["terminal"], description: "The job was cancelled because the workflow was stopping." },
-            Skipped: { tags: ["terminal"], description: "The job did not run." },
-          },
-        },
-      },
+    ...withParent("Finished", finished, {
+      Succeeded: { tags: ["terminal"], description: "Every step succeeded." },
+      Failed: { tags: ["terminal"], description: "A step failed, or the job could not start or continue." },
+      Cancelled: { tags: ["terminal"], description: "The job was cancelled because the workflow was stopping." },
+      Skipped: { tags: ["terminal"], description: "The job did not run." },
     }),
   },
 });

@@ -1,7 +1,7 @@
 import { emit, setup } from "xstate";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { hasNamesLeft } from "../step/status.ts";
 import { type ChainEvent, chainGuards, hasFailed, hasStopped, type StepsFinished } from "../work/chain.ts";
 import { type CleanupFacts, cleanupGuards, type SuspensionEvent } from "../work/cleanup.ts";
@@ -56,20 +56,9 @@ export type JobEffect =
   /** Create the workspace for this attempt. An existing workspace with the right owner reference is reused. */
   { type: "createWorkspace"; attempt: number; collision: number };
 
-export interface JobContext {
-  /** The status without the phase, which is the state. */
-  status: moves.JobFields;
-}
-
 /** The events, effects and guards of the job statechart. */
 export const charts = setup({
-  types: {
-    context: {} as JobContext,
-    events: {} as JobEvent,
-    emitted: {} as JobEffect | JoinGroup,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<moves.JobFields, JobEvent, JobEffect | JoinGroup>,
   actions: {
     joinGroup: emit({ type: "joinGroup" }),
     createWorkspace: emit(({ context }) => ({

@@ -2,49 +2,51 @@ import { write } from "../lib/write.ts";
 import { charts } from "./setup.ts";
 import * as moves from "./status.ts";
 
+const replaceLost = {
+  actions: [write(moves.renameWorkspace), "createWorkspace"],
+  description: "The workspace's Pod was lost before any step ran on it. The job gets a new workspace.",
+  meta: { writer: "controller" },
+} as const;
+
+const failAsLost = {
+  target: "Failed",
+  actions: write(moves.end, { reason: "WorkspaceLost" }),
+  description: "The workspace was lost repeatedly before any step could run in it.",
+  meta: { writer: "controller", reason: "WorkspaceLost" },
+} as const;
+
+const tryNextName = {
+  actions: [write(moves.renameWorkspace), "createWorkspace"],
+  description: "A workspace with another owner already has this name. The controller tries the next name.",
+  meta: { writer: "controller" },
+} as const;
+
+const failWithoutName = {
+  target: "Failed",
+  actions: write(moves.end, { reason: "NameCollision" }),
+  description: "Every candidate name for the workspace is already taken.",
+  meta: { writer: "controller", reason: "NameCollision" },
+} as const;
+
+const failAsRejected = {
+  target: "Failed",
+  actions: write(moves.end),
+  description: "The API server rejected the job's workspace, or the job's dedicated Pod cannot start.",
+  meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
+} as const;
+
 /** Transitions for a queued job whose workspace is lost, missing, rejected or owned by another object. No files exist yet. */
 export const whileQueued = charts.createStateConfig({
   on: {
-    EMPTY_WORKSPACE_LOST: [
-      {
-        guard: "hasNamesLeft",
-        actions: [write(moves.renameWorkspace), "createWorkspace"],
-        description: "The workspace's Pod was lost before any step ran on it. The job gets a new workspace.",
-        meta: { writer: "controller" },
-      },
-      {
-        target: "Failed",
-        actions: write(moves.end, { reason: "WorkspaceLost" }),
-        description: "The workspace was lost repeatedly before any step could run in it.",
-        meta: { writer: "controller", reason: "WorkspaceLost" },
-      },
-    ],
+    EMPTY_WORKSPACE_LOST: [{ guard: "hasNamesLeft", ...replaceLost }, failAsLost],
     WORKSPACE_MISSING: {
       actions: "createWorkspace",
       description:
         "The workspace was requested but does not exist. The controller creates it, or recreates it if it was deleted.",
       meta: { writer: "controller" },
     },
-    NAME_TAKEN: [
-      {
-        guard: "hasNamesLeft",
-        actions: [write(moves.renameWorkspace), "createWorkspace"],
-        description: "A workspace with another owner already has this name. The controller tries the next name.",
-        meta: { writer: "controller" },
-      },
-      {
-        target: "Failed",
-        actions: write(moves.end, { reason: "NameCollision" }),
-        description: "Every candidate name for the workspace is already taken.",
-        meta: { writer: "controller", reason: "NameCollision" },
-      },
-    ],
-    WORKSPACE_REFUSED: {
-      target: "Failed",
-      actions: write(moves.end),
-      description: "The API server rejected the job's workspace, or the job's dedicated Pod cannot start.",
-      meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
-    },
+    NAME_TAKEN: [{ guard: "hasNamesLeft", ...tryNextName }, failWithoutName],
+    WORKSPACE_REFUSED: failAsRejected,
   },
 }).on;
 
@@ -52,12 +54,7 @@ export const whileQueued = charts.createStateConfig({
 export const whileRunning = charts.createStateConfig({
   on: {
     EMPTY_WORKSPACE_LOST: [
-      {
-        guard: "canReplaceWorkspace",
-        actions: [write(moves.renameWorkspace), "createWorkspace"],
-        description: "The workspace's Pod was lost before any step ran on it. The job gets a new workspace.",
-        meta: { writer: "controller" },
-      },
+      { guard: "canReplaceWorkspace", ...replaceLost },
       {
         guard: "onlyFirstStepIsActive",
         target: "Stopping",
@@ -66,13 +63,7 @@ export const whileRunning = charts.createStateConfig({
           "The workspace was lost repeatedly before any step could run in it. The current step is asked to stop.",
         meta: { writer: "controller", reason: "WorkspaceLost" },
       },
-      {
-        guard: "noStepEnded",
-        target: "Failed",
-        actions: write(moves.end, { reason: "WorkspaceLost" }),
-        description: "The workspace was lost repeatedly before any step could run in it.",
-        meta: { writer: "controller", reason: "WorkspaceLost" },
-      },
+      { guard: "noStepEnded", ...failAsLost },
     ],
     WORKSPACE_MISSING: {
       guard: "noStepEnded",
@@ -82,12 +73,7 @@ export const whileRunning = charts.createStateConfig({
       meta: { writer: "controller" },
     },
     NAME_TAKEN: [
-      {
-        guard: "canReplaceWorkspace",
-        actions: [write(moves.renameWorkspace), "createWorkspace"],
-        description: "A workspace with another owner already has this name. The controller tries the next name.",
-        meta: { writer: "controller" },
-      },
+      { guard: "canReplaceWorkspace", ...tryNextName },
       {
         guard: "onlyFirstStepIsActive",
         target: "Stopping",
@@ -95,13 +81,7 @@ export const whileRunning = charts.createStateConfig({
         description: "Every candidate name for the workspace is already taken. The running step is asked to stop.",
         meta: { writer: "controller", reason: "NameCollision" },
       },
-      {
-        guard: "noStepEnded",
-        target: "Failed",
-        actions: write(moves.end, { reason: "NameCollision" }),
-        description: "Every candidate name for the workspace is already taken.",
-        meta: { writer: "controller", reason: "NameCollision" },
-      },
+      { guard: "noStepEnded", ...failWithoutName },
     ],
     WORKSPACE_REFUSED: [
       {
@@ -112,12 +92,7 @@ export const whileRunning = charts.createStateConfig({
           "The API server rejected the job's workspace, or the job's dedicated Pod cannot start. The running step is asked to stop.",
         meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
       },
-      {
-        target: "Failed",
-        actions: write(moves.end),
-        description: "The API server rejected the job's workspace, or the job's dedicated Pod cannot start.",
-        meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
-      },
+      failAsRejected,
     ],
   },
 }).on;

@@ -36,6 +36,11 @@ export function flatten<const Chart extends Node>(
   return Object.fromEntries(leavesOf("", chart, {}, {}, [])) as ReturnType<typeof flatten<Chart>>;
 }
 
+/** Flattens one parent state, for a statechart whose other states have no parent. */
+export function withParent<Name extends string>(name: string, parent: Node, states: Record<Name, object>) {
+  return flatten({ states: { [name]: { ...parent, states } } }) as Record<Name, Record<never, never>>;
+}
+
 function leavesOf(
   name: string,
   node: Node,

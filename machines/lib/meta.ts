@@ -1,3 +1,4 @@
+import type { EventObject } from "xstate";
 import type { Reason } from "#api/reasons.ts";
 
 /** The identities that can make transitions. Every transition must name at least one. */
@@ -13,3 +14,15 @@ export interface TransitionMeta {
   /** Leaves a terminal state and raises `attempt`. For a step, the job's `attempt` is raised. */
   readonly reopens?: true;
 }
+
+/** The `types` of a statechart's `setup`. */
+export interface MachineTypes<Context, Event, Effect = EventObject> {
+  context: Context;
+  events: Event;
+  emitted: Effect;
+  tags: "terminal";
+  transitionMeta: TransitionMeta;
+}
+
+/** The context of a stored statechart is the status without the phase, which is the state. */
+export type StoredTypes<Fields, Event, Effect = EventObject> = MachineTypes<{ status: Fields }, Event, Effect>;

@@ -1,5 +1,5 @@
 import type { ChartModel } from "./describe.ts";
-import { movesByWriter } from "./writers.ts";
+import { writerTables } from "./transition-table.ts";
 
 /** A Markdown table; `|` in a cell is escaped. */
 export function markdownTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
@@ -44,8 +44,8 @@ export function transitionTable(model: ChartModel): string {
 
 /** Renders a table of the phase changes that each writer can make in one status write. */
 export function writerTable(model: ChartModel): string {
-  const rows = Object.entries(movesByWriter(model)).flatMap(([writer, moves]) =>
-    Object.entries(moves)
+  const rows = Object.entries(writerTables(model)).flatMap(([writer, table]) =>
+    Object.entries(table.moves)
       .map(([from, to]) => [from, to.filter((each) => each !== from)] as const)
       .filter(([, to]) => to.length > 0)
       .map(([from, to]) => [writer, code(from), to.map(code).join(", ")]),

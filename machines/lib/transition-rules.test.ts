@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { lifecycles } from "../index.ts";
 import { type ChartModel, describe, type TransitionModel } from "./describe.ts";
-import { transitionRule, transitionTable } from "./transition-rules.ts";
-import { movesByWriter } from "./writers.ts";
+import { transitionRule } from "./transition-rules.ts";
+import { transitionTable, writerTables } from "./transition-table.ts";
 
 function edge(from: string, to: string, more: Partial<TransitionModel> = {}): TransitionModel {
   const plain = {
@@ -59,7 +59,8 @@ test("without a reopening edge the rule has no term for it", () => {
 });
 
 test("a writer can only use its own transitions", () => {
-  expect(movesByWriter(reopening)).toEqual({
+  const tables = Object.entries(writerTables(reopening));
+  expect(Object.fromEntries(tables.map(([writer, table]) => [writer, table.moves]))).toEqual({
     scheduler: { Pending: ["Pending", "Running", "Failed"], Running: ["Running", "Failed"], Failed: ["Failed"] },
     controller: { Pending: ["Pending"], Running: ["Running", "Failed"], Failed: ["Failed"] },
     user: { Pending: ["Pending"], Running: ["Running"], Failed: ["Failed"] },
@@ -68,7 +69,7 @@ test("a writer can only use its own transitions", () => {
 
 test("a state with an invalid name cannot appear in a rule", () => {
   const states = [{ name: "It's", description: "", tags: [] }];
-  expect(() => transitionRule({ ...reopening, states })).toThrow(`"It's" is not a valid state name`);
+  expect(() => transitionRule({ ...reopening, states })).toThrow(`"It's" is not a valid state or writer name`);
 });
 
 /** Computes reachability independently, by repeatedly composing the relation instead of searching. */

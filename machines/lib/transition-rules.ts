@@ -1,33 +1,8 @@
 import type { CelRule } from "#api/schema.ts";
 import type { ChartModel } from "./describe.ts";
-import { inOrder, reachable } from "./reach.ts";
 import type { TransitionTable } from "./transition-table.ts";
+import { type PhaseMap, transitionTable } from "./transition-table.ts";
 import { uniteTables } from "./union.ts";
-
-export type { TransitionTable };
-
-/** Returns the transition table of a statechart. */
-export function transitionTable(model: ChartModel): TransitionTable {
-  const names = model.states.map((state) => state.name);
-  const reopened = (from: string) =>
-    inOrder(
-      model,
-      new Set(model.transitions.filter((each) => each.reopens && each.from === from).map((each) => each.to)),
-    );
-  return {
-    initial: model.initial,
-    moves: Object.fromEntries(
-      names.map((from) => [
-        from,
-        inOrder(
-          model,
-          reachable(model, from, (each) => !each.reopens),
-        ),
-      ]),
-    ),
-    reopens: Object.fromEntries(names.map((from) => [from, reopened(from)] as const).filter(([, to]) => to.length > 0)),
-  };
-}
 
 /**
  * Builds the rule for the `status` of a kind whose schema has `default: {phase: ...}` and `required: [phase]`. Without the
@@ -38,11 +13,11 @@ export function transitionTable(model: ChartModel): TransitionTable {
 export function transitionRule(model: ChartModel, before?: TransitionTable): CelRule {
   const { initial, moves, reopens } = uniteTables(transitionTable(model), before);
   const old = "oldSelf.value().phase";
-  const steps = `self.phase in ${celMap(moves)}[${old}]`;
+  const steps = `self.phase in ${celPhases(moves)}[${old}]`;
   const reopening =
     Object.keys(reopens).length === 0
       ? ""
-      : ` || (${old} in ${celMap(reopens)} && self.phase in ${celMap(reopens)}[${old}] && self.attempt == oldSelf.value().attempt + 1)`;
+      : ` || (${old} in ${celPhases(reopens)} && self.phase in ${celPhases(reopens)}[${old}] && self.attempt == oldSelf.value().attempt + 1)`;
   return {
     rule: `!oldSelf.hasValue() ? self.phase == ${celText(initial)} : ${steps}${reopening}`,
     message: `this phase transition is not allowed by the ${model.name} statechart (see docs/statecharts/${model.name}.md)`,
@@ -52,13 +27,14 @@ export function transitionRule(model: ChartModel, before?: TransitionTable): Cel
   };
 }
 
-function celMap(map: Readonly<Record<string, readonly string[]>>): string {
-  const entries = Object.entries(map).map(([key, values]) => `${celText(key)}: [${values.map(celText).join(", ")}]`);
-  return `{${entries.join(", ")}}`;
-}
+export const celMap = (entries: readonly (readonly [key: string, value: string])[]): string =>
+  `{${entries.map(([key, value]) => `${celText(key)}: ${value}`).join(", ")}}`;
 
-/** State names are plain words, so they need no escaping. */
+export const celPhases = (phases: PhaseMap): string =>
+  celMap(Object.entries(phases).map(([from, to]) => [from, `[${to.map(celText).join(", ")}]`]));
+
+/** State and writer names are plain words, so they need no escaping. */
 function celText(word: string): string {
-  if (!/^[A-Za-z]+$/.test(word)) throw new RangeError(`"${word}" is not a valid state name`);
+  if (!/^[A-Za-z]+$/.test(word)) throw new RangeError(`"${word}" is not a valid state or writer name`);
   return `'${word}'`;
 }

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import type { WriterTables } from "../policies/transition-policy.ts";
-import type { TransitionTable } from "./transition-table.ts";
+import type { TransitionTable, WriterTables } from "./transition-table.ts";
 import { uniteTables, uniteWriters } from "./union.ts";
 
 const now: TransitionTable = {

@@ -1,13 +1,10 @@
-import type { WriterTable, WriterTables } from "../policies/transition-policy.ts";
-import type { TransitionTable } from "./transition-table.ts";
+import type { PhaseMap, TransitionTable, WriterTable, WriterTables } from "./transition-table.ts";
 
 /** The transitions that a release allowed in one statechart. */
 export interface ReleasedChart {
   readonly table: TransitionTable;
   readonly writers: WriterTables;
 }
-
-type Moves = Readonly<Record<string, readonly string[]>>;
 
 /**
  * Returns the transitions that either of two releases allows. Old agents keep running for hours after an upgrade, and must be
@@ -31,7 +28,7 @@ export function uniteWriters(now: WriterTables, before: WriterTables | undefined
 }
 
 /** Keeps the order of the first table, so that the text of a rule does not change unnecessarily. */
-function unite(now: Moves, before: Moves): Moves {
+function unite(now: PhaseMap, before: PhaseMap): PhaseMap {
   const from = new Set([...Object.keys(now), ...Object.keys(before)]);
   return Object.fromEntries(
     [...from].map((phase) => [phase, [...new Set([...(now[phase] ?? []), ...(before[phase] ?? [])])]]),

@@ -1,7 +1,8 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import { parseTime } from "#util/time.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import { conditionChanged } from "../lib/conditions.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import { isFatal, type PodProblem } from "./pod-problems.ts";
@@ -39,20 +40,9 @@ export type PersistentWorkspaceEffect =
   /** Remove the cleanup finalizer, because there are no files to remove. */
   | { type: "removeFinalizer" };
 
-export interface PersistentWorkspaceContext {
-  /** The status without the phase, which is the state. */
-  status: moves.WorkspaceFields;
-}
-
 /** The lifecycle of a PersistentWorkspace. It is bound to one Runtime Pod, and never to another. */
 export const persistentWorkspaceMachine = setup({
-  types: {
-    context: {} as PersistentWorkspaceContext,
-    events: {} as PersistentWorkspaceEvent,
-    emitted: {} as PersistentWorkspaceEffect,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<moves.WorkspaceFields, PersistentWorkspaceEvent, PersistentWorkspaceEffect>,
   actions: {
     addFinalizer: emit({ type: "addFinalizer" }),
     requestDeletion: emit({ type: "requestDeletion" }),
@@ -66,7 +56,7 @@ export const persistentWorkspaceMachine = setup({
     dedicatedPodCannotStart: (_, { problems }: { problems: readonly PodProblem[] }) => problems.some(isFatal),
     /** The Bound condition does not report this yet. */
     waitReasonChanged: ({ context }, waiting: { reason: moves.UnboundReason; message: string }) =>
-      moves.conditionChanged(context.status, moves.unbound(waiting)),
+      conditionChanged(context.status, moves.unbound(waiting)),
     /** The object has the cleanup finalizer, so it cannot be deleted before the agent cleans up. */
     hasFinalizer: (_, { finalizer }: { finalizer: boolean }) => finalizer,
     /** The number of active Runs differs from the stored status. */
@@ -77,7 +67,7 @@ export const persistentWorkspaceMachine = setup({
       (parseTime(lastUsedTime) ?? 0) > (parseTime(context.status.lastUsedTime) ?? 0),
     /** The PodReady condition does not report this yet. */
     readinessChanged: ({ context }, ready: moves.Readiness) =>
-      moves.conditionChanged(context.status, moves.podReadiness(context.status, ready)),
+      conditionChanged(context.status, moves.podReadiness(context.status, ready)),
     /** No Run has used the workspace for its TTL, and its cleanup policy is not Retain. */
     unusedForTTL: (_, { hasElapsed, activeRuns, cleanupPolicy }: moves.Retention) =>
       hasElapsed && activeRuns === 0 && cleanupPolicy !== "Retain",

@@ -1,8 +1,9 @@
 /** The status updates of a PersistentWorkspace's transitions, as pure functions from the old fields to the new fields. */
-import { type ConditionState, findCondition, setCondition } from "#api/conditions.ts";
+import { type ConditionState, findCondition } from "#api/conditions.ts";
 import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import type { Reason } from "#api/reasons.ts";
 import { parseTime, timestamp } from "#util/time.ts";
+import { withCondition } from "../lib/conditions.ts";
 import { clip } from "../lib/text.ts";
 import { mostUrgent, type PodProblem } from "./pod-problems.ts";
 
@@ -38,16 +39,10 @@ export function podReadiness(fields: WorkspaceFields, readiness: Readiness): Con
     : { type: "PodReady", status: "False", reason: readiness.reason, message: clip(readiness.message) };
 }
 
-/** Returns whether setting the condition would change it. */
-export function conditionChanged(fields: WorkspaceFields, condition: ConditionState): boolean {
-  const old = findCondition(fields.conditions, condition.type);
-  return old?.status !== condition.status || old.reason !== condition.reason || old.message !== condition.message;
-}
-
 /** Records why the workspace is not bound. */
 export function wait(fields: WorkspaceFields, why: Why<UnboundReason>): WorkspaceFields {
   const condition = unbound(why);
-  return { ...set(fields, condition, why.now), reason: why.reason, message: condition.message };
+  return { ...withCondition(fields, condition, why.now), reason: why.reason, message: condition.message };
 }
 
 /** Records the Pod that holds the directory. */
@@ -59,7 +54,7 @@ export function bind(
   const { runtime, pod, podUID, path, now } = to;
   const bound = { ...rest, runtime, boundPod: pod, boundPodUID: podUID, path, boundTime: timestamp(now) };
   const condition = { type: "Bound", status: "True", reason: "Bound", message: `bound to Pod ${pod}` } as const;
-  return setReadiness(set(bound, condition, now), { ready: true, now });
+  return setReadiness(withCondition(bound, condition, now), { ready: true, now });
 }
 
 /** Returns how a service has exited, if that is why the bound Pod is not ready, or was not ready when it was lost. */
@@ -79,9 +74,9 @@ export function failToStart(
 export function lose(fields: WorkspaceFields, why: Why<LoseReason | "PodStartFailed">): WorkspaceFields {
   const { reason, now } = why;
   const message = clip(why.message);
-  const unbound = set(fields, { type: "Bound", status: "False", reason, message }, now);
+  const unbound = withCondition(fields, { type: "Bound", status: "False", reason, message }, now);
   if (serviceCrash(fields) !== undefined) return { ...unbound, reason, message };
-  return { ...set(unbound, { type: "PodReady", status: "False", reason, message }, now), reason, message };
+  return { ...withCondition(unbound, { type: "PodReady", status: "False", reason, message }, now), reason, message };
 }
 
 /** Records that no new Run may claim the workspace. */
@@ -111,7 +106,7 @@ export function use(fields: WorkspaceFields, { activeRuns, now }: { activeRuns: 
   // The count is in activeRuns. Repeating it here would change the message with every Run.
   const message = "active Runs refer to the workspace";
   const condition = { type: "InUse", status: "True", reason: "ActiveRuns", message } as const;
-  return { ...set(fields, condition, now), activeRuns };
+  return { ...withCondition(fields, condition, now), activeRuns };
 }
 
 /** Records that no Run uses the workspace. The time of the last use never decreases. */
@@ -120,7 +115,7 @@ export function unused(fields: WorkspaceFields, last: { lastUsedTime: string; no
   const condition = { type: "InUse", status: "False", reason: "Unused", message } as const;
   const isLater = (parseTime(last.lastUsedTime) ?? 0) > (parseTime(fields.lastUsedTime) ?? 0);
   return {
-    ...set(fields, condition, last.now),
+    ...withCondition(fields, condition, last.now),
     activeRuns: 0,
     ...(isLater && { lastUsedTime: last.lastUsedTime }),
   };
@@ -128,9 +123,5 @@ export function unused(fields: WorkspaceFields, last: { lastUsedTime: string; no
 
 /** Records the readiness of the workspace's Pod as a condition. */
 export function setReadiness(fields: WorkspaceFields, readiness: Readiness & { now: number }): WorkspaceFields {
-  return set(fields, podReadiness(fields, readiness), readiness.now);
-}
-
-function set(fields: WorkspaceFields, condition: ConditionState, now: number): WorkspaceFields {
-  return { ...fields, conditions: [...setCondition(fields.conditions, condition, now)] };
+  return withCondition(fields, podReadiness(fields, readiness), readiness.now);
 }

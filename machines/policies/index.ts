@@ -2,6 +2,7 @@ import { kinds } from "#api/crd/kinds.ts";
 import { group, version, workspaceFinalizer } from "#api/labels.ts";
 import { kindCharts } from "../index.ts";
 import { describe } from "../lib/describe.ts";
+import { writerTables } from "../lib/transition-table.ts";
 import { uniteWriters } from "../lib/union.ts";
 import { released } from "../released.ts";
 import { type AdmissionPolicy, isAgentOf, podUid, quoted, type ResourceRule } from "./admission-policy.ts";
@@ -15,7 +16,7 @@ import {
   revisionsPolicy,
 } from "./ownership.ts";
 import { serviceAccountPolicy } from "./service-account.ts";
-import { moveCheck, writerTables } from "./transition-policy.ts";
+import { moveCheck } from "./transition-policy.ts";
 
 /** The names that identify the components of an installation. */
 export interface Identities {

@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import { setup } from "xstate";
 import { describe } from "../lib/describe.ts";
 import type { TransitionMeta } from "../lib/meta.ts";
-import { moveCheck, writerTables } from "./transition-policy.ts";
+import { writerTables } from "../lib/transition-table.ts";
+import { moveCheck } from "./transition-policy.ts";
 
 const by = (writer: TransitionMeta["writer"], reopens?: true) => ({
   description: "d",

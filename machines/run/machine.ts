@@ -8,7 +8,7 @@ import type { RunFailureReason, WaitingReason } from "#api/reasons.ts";
 import { isRetried, type Retry, withExcused } from "#api/runs.ts";
 import { jsonEqual } from "#util/json.ts";
 import { flatten } from "../lib/flatten.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
@@ -72,18 +72,8 @@ export type RunEvent =
   /** Controller: the Runtime does not exist. */
   | { type: "RUNTIME_DELETED"; message: string; now: number };
 
-export interface RunContext {
-  /** The status without the phase, which is the state. */
-  status: moves.RunFields;
-}
-
 const base = setup({
-  types: {
-    context: {} as RunContext,
-    events: {} as RunEvent,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<moves.RunFields, RunEvent>,
   guards: {
     /** The waiting reason or its message differs from the stored status. */
     waitReasonChanged: ({ context }, waiting: { reason: string; message: string }) =>

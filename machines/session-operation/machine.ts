@@ -1,6 +1,6 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import { flatten } from "../lib/flatten.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import type { MachineTypes } from "../lib/meta.ts";
 import { remember } from "../lib/write.ts";
 
 export type StopCause = "cancelled" | "timed-out";
@@ -51,13 +51,7 @@ export interface SessionOperationContext {
 const keepCause = (_: SessionOperationContext, { cause }: { cause: StopCause }): SessionOperationContext => ({ cause });
 
 const base = setup({
-  types: {
-    context: {} as SessionOperationContext,
-    events: {} as SessionOperationEvent,
-    emitted: {} as SessionOperationEffect,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as MachineTypes<SessionOperationContext, SessionOperationEvent, SessionOperationEffect>,
   actions: {
     execute: emit({ type: "execute" }),
     watch: emit({ type: "watch" }),

@@ -1,6 +1,6 @@
 import { assertEvent, emit, type SnapshotFrom, setup } from "xstate";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import type { MachineTypes } from "../lib/meta.ts";
 import { remember } from "../lib/write.ts";
 
 /** The agent sends every event. An event is the result of an effect, or an observation of the Run, its clients or the clock. */
@@ -41,13 +41,7 @@ export interface SessionContext {
 const why = (_: SessionContext, { message }: { message: string }): SessionContext => ({ message });
 
 const base = setup({
-  types: {
-    context: {} as SessionContext,
-    events: {} as SessionEvent,
-    emitted: {} as SessionEffect,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as MachineTypes<SessionContext, SessionEvent, SessionEffect>,
   actions: {
     finalize: emit(({ context }) => ({ type: "finalize" as const, message: context.message ?? "" })),
     complete: emit({ type: "complete" }),

@@ -3,8 +3,8 @@ import { StepStatus } from "#api/kinds/workflow-run.ts";
 import { jsonEqual } from "#util/json.ts";
 import { timestamp } from "#util/time.ts";
 import { skipWaiting } from "../job/status.ts";
-import { flatten } from "../lib/flatten.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import { withParent } from "../lib/flatten.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
@@ -38,11 +38,6 @@ export type StepActionEvent =
   | { type: "TIME_OUT"; message: string; now: number }
   /** The step's job is stopping. */
   | ({ type: "CANCEL" } & StepCancelFacts);
-
-export interface StepActionContext {
-  /** The status without the phase, which is the state. */
-  status: moves.StepFields;
-}
 
 const stepsOf = (fields: moves.StepFields): StepStatus[] => fields.steps ?? [];
 
@@ -87,12 +82,7 @@ const chain = followsSteps(moves);
 
 /** The lifecycle of a step that uses an Action. The Action's steps run in order. */
 export const stepActionMachine = setup({
-  types: {
-    context: {} as StepActionContext,
-    events: {} as StepActionEvent,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<moves.StepFields, StepActionEvent>,
   guards: {
     ...chainGuards,
     ...cleanupGuards,
@@ -181,21 +171,14 @@ export const stepActionMachine = setup({
         SUSPENSION_SEEN: pausesCleanup<moves.StepFields>(),
       },
     },
-    ...flatten({
-      states: {
-        Finished: {
-          ...finished,
-          states: {
-            Succeeded: { tags: ["terminal"], description: "Every step of the Action succeeded." },
-            Failed: {
-              tags: ["terminal"],
-              description: "A step of the Action failed, or the Action could not start.",
-            },
-            Cancelled: { tags: ["terminal"], description: "The step was cancelled because the workflow was stopping." },
-            Skipped: { tags: ["terminal"], description: "The step did not run." },
-          },
-        },
+    ...withParent("Finished", finished, {
+      Succeeded: { tags: ["terminal"], description: "Every step of the Action succeeded." },
+      Failed: {
+        tags: ["terminal"],
+        description: "A step of the Action failed, or the Action could not start.",
       },
+      Cancelled: { tags: ["terminal"], description: "The step was cancelled because the workflow was stopping." },
+      Skipped: { tags: ["terminal"], description: "The step did not run." },
     }),
   },
 });

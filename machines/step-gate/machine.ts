@@ -2,8 +2,8 @@ import { type SnapshotFrom, setup } from "xstate";
 import { StepStatus } from "#api/kinds/workflow-run.ts";
 import type { Reason } from "#api/reasons.ts";
 import { timestamp } from "#util/time.ts";
-import { flatten } from "../lib/flatten.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import { withParent } from "../lib/flatten.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
@@ -34,11 +34,6 @@ export type StepGateEvent =
   | { type: "FAIL"; reason: "GateStopped"; message: string; user?: string; now: number }
   /** The gate's job must stop. */
   | { type: "CANCEL"; now: number };
-
-export interface StepGateContext {
-  /** The status without the phase, which is the state. */
-  status: moves.StepFields;
-}
 
 /** Starts waiting, and records what the gate is waiting for. */
 function wait(fields: moves.StepFields, event: Extract<StepGateEvent, { type: "DUE" }>): moves.StepFields {
@@ -77,12 +72,7 @@ function expire(fields: moves.StepFields, { now }: { now: number }): moves.StepF
 
 /** The lifecycle of a gate, which is a step that waits for a Resume or for its deadline. */
 export const stepGateMachine = setup({
-  types: {
-    context: {} as StepGateContext,
-    events: {} as StepGateEvent,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<moves.StepFields, StepGateEvent>,
   guards: {
     ...turnGuards,
     /** The gate excludes the users who submitted the run or changed its inputs, and one of them was not recorded. */
@@ -169,21 +159,14 @@ export const stepGateMachine = setup({
         ],
       },
     },
-    ...flatten({
-      states: {
-        Finished: {
-          ...finished,
-          states: {
-            Succeeded: { tags: ["terminal"], description: "The gate was resumed." },
-            Failed: {
-              tags: ["terminal"],
-              description: "The gate was stopped, was not approved in time, or could not start waiting.",
-            },
-            Cancelled: { tags: ["terminal"], description: "The gate was cancelled because its job was stopping." },
-            Skipped: { tags: ["terminal"], description: "The gate was skipped and never waited." },
-          },
-        },
+    ...withParent("Finished", finished, {
+      Succeeded: { tags: ["terminal"], description: "The gate was resumed." },
+      Failed: {
+        tags: ["terminal"],
+        description: "The gate was stopped, was not approved in time, or could not start waiting.",
       },
+      Cancelled: { tags: ["terminal"], description: "The gate was cancelled because its job was stopping." },
+      Skipped: { tags: ["terminal"], description: "The gate was skipped and never waited." },
     }),
   },
 });

@@ -1,7 +1,7 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import { StepStatus } from "#api/kinds/workflow-run.ts";
-import { flatten } from "../lib/flatten.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import { withParent } from "../lib/flatten.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import { type AbsenceEvent, childGuards, followsChild } from "../work/child.ts";
@@ -50,11 +50,6 @@ export type StepEffect =
   /** Delete the child Run, provided that no agent has claimed it (UID and resourceVersion are preconditions). */
   | { type: "deleteRun"; step: string; runName: string };
 
-export interface StepContext {
-  /** The status without the phase, which is the state. */
-  status: moves.StepFields;
-}
-
 const child = followsChild({
   nameOf: ({ runName }) => `Run ${runName}`,
   create: "createRun",
@@ -64,15 +59,16 @@ const child = followsChild({
   failReasons: moves.runFailedReasons,
 });
 
+const skippedByRun = {
+  target: "Skipped",
+  actions: write(moves.skipLate),
+  description: "The Run of a GitHub step evaluated the step's condition, and the condition was false.",
+  meta: { writer: "controller", reason: "ConditionNotMet" },
+} as const;
+
 /** The lifecycle of a step. It creates one child Run and follows it until it ends. */
 export const stepMachine = setup({
-  types: {
-    context: {} as StepContext,
-    events: {} as StepEvent,
-    emitted: {} as StepEffect,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<moves.StepFields, StepEvent, StepEffect>,
   actions: {
     createRun: emit(({ context }) => ({
       type: "createRun" as const,
@@ -133,12 +129,7 @@ export const stepMachine = setup({
           description: "A user or another program cancelled the step's Run.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
-        CHILD_SKIPPED: {
-          target: "Skipped",
-          actions: write(moves.skipLate),
-          description: "The Run of a GitHub step evaluated the step's condition, and the condition was false.",
-          meta: { writer: "controller", reason: "ConditionNotMet" },
-        },
+        CHILD_SKIPPED: skippedByRun,
         NAME_TAKEN: child.NAME_TAKEN,
         CANCEL: [
           { ...stopsAtCleanupDeadline, actions: "cancelRun" },
@@ -202,12 +193,7 @@ export const stepMachine = setup({
           description: "The Run has terminated as requested.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
-        CHILD_SKIPPED: {
-          target: "Skipped",
-          actions: write(moves.skipLate),
-          description: "The Run of a GitHub step evaluated the step's condition, and the condition was false.",
-          meta: { writer: "controller", reason: "ConditionNotMet" },
-        },
+        CHILD_SKIPPED: skippedByRun,
         CHILD_MISSING: {
           target: "Cancelled",
           actions: write(moves.cancelMissing),
@@ -222,21 +208,14 @@ export const stepMachine = setup({
         },
       },
     },
-    ...flatten({
-      states: {
-        Finished: {
-          ...finished,
-          states: {
-            Succeeded: { tags: ["terminal"], description: "The step's Run succeeded." },
-            Failed: { tags: ["terminal"], description: "The step's Run failed, was deleted, or could not be created." },
-            Cancelled: {
-              tags: ["terminal"],
-              description: "The step's Run was cancelled because the workflow was stopping.",
-            },
-            Skipped: { tags: ["terminal"], description: "The step did not run." },
-          },
-        },
+    ...withParent("Finished", finished, {
+      Succeeded: { tags: ["terminal"], description: "The step's Run succeeded." },
+      Failed: { tags: ["terminal"], description: "The step's Run failed, was deleted, or could not be created." },
+      Cancelled: {
+        tags: ["terminal"],
+        description: "The step's Run was cancelled because the workflow was stopping.",
       },
+      Skipped: { tags: ["terminal"], description: "The step did not run." },
     }),
   },
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
-import { hasStepToStart, nextStep, progressOf, sumOfJobs, sumOfSteps } from "./derive.ts";
+import { hasStepToStart, progressOf, sumOfJobs, sumOfSteps } from "./derive.ts";
 
 const steps = (...phases: StepStatus["phase"][]): StepStatus[] =>
   phases.map((phase, index) => ({ name: `s${index + 1}`, phase }));
@@ -36,33 +36,6 @@ const jobSums: Record<string, { of: JobStatus[]; want: ReturnType<typeof sumOfJo
 
 test.each(Object.entries(jobSums))("%s", (_, { of, want }) => {
   expect(sumOfJobs(of)).toBe(want);
-});
-
-const turns: Record<string, { job: JobStatus; want: string | undefined }> = {
-  "the first step that waits has its turn": {
-    job: { phase: "Running", steps: steps("Succeeded", "Waiting", "Waiting") },
-    want: "s2",
-  },
-  "no step starts while another is running": {
-    job: { phase: "Running", steps: steps("Running", "Waiting") },
-    want: undefined,
-  },
-  "after a bad step the next one has its turn, be it to be skipped": {
-    job: { phase: "Running", steps: steps("Failed", "Waiting") },
-    want: "s2",
-  },
-  "no step has its turn in a job that waits for a place": {
-    job: { phase: "Queued", steps: steps("Waiting") },
-    want: undefined,
-  },
-  "no step has its turn in a job that must end": {
-    job: { phase: "Stopping", steps: steps("Succeeded", "Waiting") },
-    want: undefined,
-  },
-};
-
-test.each(Object.entries(turns))("%s", (_, { job, want }) => {
-  expect(nextStep(job)?.name).toBe(want);
 });
 
 test("the files are needed as long as another step must start", () => {

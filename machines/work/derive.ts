@@ -99,12 +99,6 @@ export function hasUnlimitedCleanup(run: StoppingRun): boolean {
   return run.reason === "Stopped" && (hasCleanupJobs(run) || Object.values(run.jobs ?? {}).some(isCalling));
 }
 
-/** Returns the next step to run or skip, provided that the job is running and all earlier steps have ended. */
-export function nextStep(job: JobStatus): StepStatus | undefined {
-  const steps = job.steps ?? [];
-  return job.phase === "Running" && hasStepToStart(steps) ? steps.find((step) => step.phase === "Waiting") : undefined;
-}
-
 /** Returns the number of finished jobs out of all jobs, for `status.progress`. A matrix job counts as its instances. */
 export function progressOf(jobs: Readonly<Record<string, JobStatus>>): string {
   const all = Object.values(jobs).filter((job) => job.instances === undefined);

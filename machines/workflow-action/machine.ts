@@ -5,7 +5,7 @@ import { WorkflowActionStatus, workflowActionVerbs } from "#api/kinds/workflow-a
 import type { Reason } from "#api/reasons.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { timestamp } from "#util/time.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
@@ -68,11 +68,6 @@ export type WorkflowActionEvent =
 /** A WorkflowAction's status without its phase. */
 type ActionFields = Omit<WorkflowActionStatus, "phase">;
 
-export interface WorkflowActionContext {
-  /** The status without the phase, which is the state. */
-  status: ActionFields;
-}
-
 function ended(
   fields: ActionFields,
   end: { status: "True" | "False"; reason: Reason; message: string; causes?: Cause[]; now: number },
@@ -125,12 +120,7 @@ function reject<Facts extends { readonly now: number }>(
 
 /** The lifecycle of a WorkflowAction, which is a request that is processed once. */
 export const workflowActionMachine = setup({
-  types: {
-    context: {} as WorkflowActionContext,
-    events: {} as WorkflowActionEvent,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<ActionFields, WorkflowActionEvent>,
   guards: {
     /** No run has that name, the run has a different UID, or the run is being deleted. A Retry with a UID looks in the archive instead. */
     runNotFound: (_, target: facts.Target) => facts.whyNotFound(target) !== undefined && !facts.mayBeArchived(target),

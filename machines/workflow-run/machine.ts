@@ -2,8 +2,9 @@ import { emit, type SnapshotFrom, setup } from "xstate";
 import { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { cancelReasons, outputsFailedReasons } from "../job/status.ts";
+import { conditionChanged } from "../lib/conditions.ts";
 import { flatten } from "../lib/flatten.ts";
-import type { TransitionMeta } from "../lib/meta.ts";
+import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step/status.ts";
@@ -14,22 +15,11 @@ import * as moves from "./status.ts";
 
 export type { WorkflowRunEffect, WorkflowRunEvent };
 
-export interface WorkflowRunContext {
-  /** The status without the phase, which is the state. */
-  status: moves.WorkflowRunFields;
-}
-
 /** After a run has a reason to end, only its cleanup jobs need workspaces. */
 const usesWorkspaces = (status: moves.WorkflowRunFields) => status.reason === undefined || hasCleanupJobs(status);
 
 const charts = setup({
-  types: {
-    context: {} as WorkflowRunContext,
-    events: {} as WorkflowRunEvent,
-    emitted: {} as WorkflowRunEffect,
-    tags: {} as "terminal",
-    transitionMeta: {} as TransitionMeta,
-  },
+  types: {} as StoredTypes<moves.WorkflowRunFields, WorkflowRunEvent, WorkflowRunEffect>,
   actions: {
     createSnapshot: emit((_, { name }: { name: string }) => ({ type: "createSnapshot" as const, name })),
   },
@@ -70,12 +60,19 @@ const charts = setup({
       moves.hasRecordedAction(context.status, uids),
     /** Jobs can still run, and the WorkspaceReady condition does not report this yet. */
     waitMessageChanged: ({ context }, wait: moves.WorkspaceWait) =>
-      usesWorkspaces(context.status) && moves.conditionChanged(context.status, moves.workspaceWaits(wait)),
+      usesWorkspaces(context.status) && conditionChanged(context.status, moves.workspaceWaits(wait)),
     /** Jobs can still run, and the WorkspaceReady condition reports that a job is waiting. */
     isWaitingForWorkspace: ({ context }) =>
       usesWorkspaces(context.status) && moves.isWaitingForWorkspace(context.status),
   },
 });
+
+const superseded = {
+  target: "Stopping",
+  actions: write(moves.shutDown, { shutdown: "Stop" }),
+  description: "The run is stopped because it lost its place in its concurrency group.",
+  meta: { writer: "controller", reason: "Stopped" },
+} as const;
 
 const chart = charts.createStateConfig({
   states: {
@@ -164,12 +161,7 @@ const chart = charts.createStateConfig({
             Running: {
               description: "Jobs are running or waiting to start.",
               on: {
-                SUPERSEDED: {
-                  target: "Stopping",
-                  actions: write(moves.shutDown, { shutdown: "Stop" }),
-                  description: "The run is stopped because it lost its place in its concurrency group.",
-                  meta: { writer: "controller", reason: "Stopped" },
-                },
+                SUPERSEDED: superseded,
                 JOBS_SUCCEEDED: {
                   guard: "everyJobSucceeded",
                   target: "Succeeded",
@@ -216,12 +208,7 @@ const chart = charts.createStateConfig({
               description:
                 "Running steps continue, but nothing new starts. The run cannot finish until it is resumed or stopped.",
               on: {
-                SUPERSEDED: {
-                  target: "Stopping",
-                  actions: write(moves.shutDown, { shutdown: "Stop" }),
-                  description: "The run is stopped because it lost its place in its concurrency group.",
-                  meta: { writer: "controller", reason: "Stopped" },
-                },
+                SUPERSEDED: superseded,
                 RESUME: {
                   target: "Running",
                   actions: write(moves.resume),

@@ -1,6 +1,6 @@
 /** The status updates of a WorkflowRun's transitions, as pure functions from the old fields to the new fields. */
 
-import { type ConditionState, findCondition, setCondition } from "#api/conditions.ts";
+import { type ConditionState, findCondition } from "#api/conditions.ts";
 import type {
   ActionHistoryEntry,
   AppliedAction,
@@ -17,6 +17,7 @@ import { jsonEqual } from "#util/json.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { jobMachine, jobStatus, newJob, restoreJob } from "../job/machine.ts";
 import { type CancelReason, cancelReasons } from "../job/status.ts";
+import { withCondition } from "../lib/conditions.ts";
 import { step } from "../lib/settle.ts";
 import { clip, notSucceeded } from "../lib/text.ts";
 import { cannotStartReasons } from "../step/status.ts";
@@ -161,12 +162,20 @@ export function shutDownNow(
 /** Suspends the run, so that nothing new starts. */
 export function suspend(fields: WorkflowRunFields, { now }: { now: number }): WorkflowRunFields {
   const message = "running steps continue, but nothing new starts";
-  return set({ ...fields, suspended: true }, { type: "Suspended", status: "True", reason: "Suspended", message }, now);
+  return withCondition(
+    { ...fields, suspended: true },
+    { type: "Suspended", status: "True", reason: "Suspended", message },
+    now,
+  );
 }
 
 export function resume(fields: WorkflowRunFields, { now }: { now: number }): WorkflowRunFields {
   const { suspended: _, ...rest } = fields;
-  return set(rest, { type: "Suspended", status: "False", reason: "Resumed", message: "the run was resumed" }, now);
+  return withCondition(
+    rest,
+    { type: "Suspended", status: "False", reason: "Resumed", message: "the run was resumed" },
+    now,
+  );
 }
 
 /** Records the observed value of `spec.suspend`, and applies it. */
@@ -262,27 +271,17 @@ const workspaceReady = {
 
 /** Records that a job is waiting for its workspace. */
 export function waitForWorkspace(fields: WorkflowRunFields, event: WorkspaceWait & { now: number }) {
-  return summarized(set(fields, workspaceWaits(event), event.now));
+  return summarized(withCondition(fields, workspaceWaits(event), event.now));
 }
 
 /** Records that no job is waiting for its workspace any longer. */
 export function endWaiting(fields: WorkflowRunFields, { now }: { now: number }): WorkflowRunFields {
-  return summarized(set(fields, workspaceReady, now));
-}
-
-/** Returns whether setting the condition would change it. */
-export function conditionChanged(fields: WorkflowRunFields, condition: ConditionState): boolean {
-  const old = findCondition(fields.conditions, condition.type);
-  return old?.status !== condition.status || old.reason !== condition.reason || old.message !== condition.message;
+  return summarized(withCondition(fields, workspaceReady, now));
 }
 
 /** Whether the status reports that a job is waiting for its workspace. */
 export function isWaitingForWorkspace(fields: WorkflowRunFields): boolean {
   return findCondition(fields.conditions, "WorkspaceReady")?.status === "False";
-}
-
-function set(fields: WorkflowRunFields, condition: ConditionState, now: number): WorkflowRunFields {
-  return { ...fields, conditions: [...setCondition(fields.conditions, condition, now)] };
 }
 
 function ended(
@@ -298,8 +297,12 @@ function ended(
     ...(conditions !== undefined && { conditions }),
     ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }),
   };
-  const first = set(rest, { type: "Succeeded", status: succeeded, reason, message }, now);
-  return set({ ...first, completionTime: timestamp(now) }, { type: "Finished", status: "True", reason, message }, now);
+  const first = withCondition(rest, { type: "Succeeded", status: succeeded, reason, message }, now);
+  return withCondition(
+    { ...first, completionTime: timestamp(now) },
+    { type: "Finished", status: "True", reason, message },
+    now,
+  );
 }
 
 /** Job reasons that describe the run's failure better than JobFailed does. */

@@ -7,10 +7,11 @@ import { beforeAll, expect, test } from "vitest";
 import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { transitionRule } from "#machines/lib/transition-rules.ts";
+import { writerTables } from "#machines/lib/transition-table.ts";
 import { uniteWriters } from "#machines/lib/union.ts";
 import { policyObjects } from "#machines/policies/index.ts";
 import { statusRules } from "#machines/policies/status-rules.ts";
-import { moveCheck, writerTables } from "#machines/policies/transition-policy.ts";
+import { moveCheck } from "#machines/policies/transition-policy.ts";
 import { installPlatform, platformNamespace, release, usernameOf } from "#test/cluster/platform.ts";
 import { apply, attempt, kubectl, testNamespace } from "#test/cluster/support.ts";
 

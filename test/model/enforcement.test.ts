@@ -20,7 +20,7 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { StatusError } from "#kube/transport.ts";
 import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
-import { transitionTable } from "#machines/lib/transition-rules.ts";
+import { transitionTable } from "#machines/lib/transition-table.ts";
 import { memberCases, noStatuses, stepCases } from "./write-cases.ts";
 
 const namespace = "default";

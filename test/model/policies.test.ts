@@ -9,7 +9,7 @@ import { CelError } from "#apiserver/cel/errors.ts";
 import { dyn } from "#apiserver/cel/types.ts";
 import { lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
-import { movesByWriter } from "#machines/lib/writers.ts";
+import { writerTables } from "#machines/lib/transition-table.ts";
 import { admissionPolicies } from "#machines/policies/index.ts";
 
 const users = {
@@ -83,13 +83,13 @@ for (const { chart, policy, phases } of kinds) {
   test(`for every pair of phases and every identity, the policy of ${chart} says what the chart says`, () => {
     const machine = lifecycles.find(({ name }) => name === chart)?.machine;
     if (machine === undefined) throw new RangeError(chart);
-    const moves = movesByWriter(describe(machine));
+    const tables = writerTables(describe(machine));
     let admitted = 0;
     for (const [writer, username] of Object.entries(users)) {
       for (const from of phases) {
         for (const to of phases) {
           const request = { username, object: run(to), oldObject: run(from), pod: own };
-          const expected = moves[writer as keyof typeof users]?.[from]?.includes(to) ?? false;
+          const expected = tables[writer as keyof typeof users]?.moves[from]?.includes(to) ?? false;
           expect(refusals(policy, request).length === 0, `${writer}: ${from} to ${to}`).toBe(expected);
           // An override admits everything, and marks would-be rejections in the audit log.
           expect(review(policy, { ...request, override: true })).toEqual({

@@ -13,7 +13,7 @@ import { Optional } from "#apiserver/cel/values.ts";
 import { type ChartModel, describe } from "#machines/lib/describe.ts";
 import { step } from "#machines/lib/settle.ts";
 import { transitionRule } from "#machines/lib/transition-rules.ts";
-import { movesByWriter } from "#machines/lib/writers.ts";
+import { writerTables } from "#machines/lib/transition-table.ts";
 import { statusRules } from "#machines/policies/status-rules.ts";
 import { modelled } from "./models.ts";
 import { drawnTransition, Replay } from "./replay.ts";
@@ -115,10 +115,10 @@ test.each(modelled)(
       const end = prefix.reduce((snapshot, event) => note(snapshot, event), start);
       for (const tail of tails) note(end, tail);
     }
-    const tables = movesByWriter(replay.chart);
+    const tables = writerTables(replay.chart);
     expect(Object.keys(tables).sort()).toEqual([...made.keys()].sort());
     const states = replay.chart.states.map(({ name }) => name);
-    for (const [writer, moves] of Object.entries(tables)) {
+    for (const [writer, { moves }] of Object.entries(tables)) {
       const pairs = closure(new Set([...(made.get(writer) ?? []), ...states.map((state) => `${state} ${state}`)]));
       for (const from of states) {
         for (const to of states) {

@@ -17,7 +17,6 @@ import {
 } from "./job-cases.ts";
 import {
   containing,
-  ending,
   inPhases,
   invalid,
   jobContextOf,

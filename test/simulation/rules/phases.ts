@@ -5,7 +5,7 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import type { Change } from "#apiserver/index.ts";
 import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
-import { type TransitionTable, transitionTable } from "#machines/lib/transition-rules.ts";
+import { type TransitionTable, transitionTable } from "#machines/lib/transition-table.ts";
 import { jsonEqual } from "#util/json.ts";
 import { type JobView, jobsOf, type StepView, stepsOf } from "../guarantees/views.ts";
 import type { World } from "../world.ts";
