@@ -104,6 +104,6 @@ export function lifecycle(name: string): Lifecycle {
 }
 
 /** The statecharts whose state is the phase of a kind. Each gets a CRD rule, and a policy that restricts its writers. */
-export const kindCharts = lifecycles.flatMap((chart) =>
-  chart.persistence?.path === "" ? [{ ...chart, kind: chart.persistence.kind }] : [],
+export const kindLifecycles = lifecycles.flatMap((statechart) =>
+  statechart.persistence?.path === "" ? [{ ...statechart, kind: statechart.persistence.kind }] : [],
 );

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Reason, reasons } from "#api/reasons.ts";
 import { type Lifecycle, lifecycles } from "#machines/index.ts";
-import { type ChartModel, describe } from "#machines/lib/describe.ts";
+import { describe, type StatechartModel } from "#machines/lib/describe.ts";
 import type { Diagram } from "#machines/lib/diagram.ts";
 import { nest } from "#machines/lib/hierarchy.ts";
 import { markdownTable, stateTable, transitionTable, writerTable } from "#machines/lib/table.ts";
@@ -91,7 +91,7 @@ Only sessions and functions use the Run phases \`Ready\` and \`Finalizing\`. Ins
 `;
 }
 
-function chart(each: Lifecycle, model: ChartModel, pictures: readonly Picture[], tree: SourceTree): string {
+function chart(each: Lifecycle, model: StatechartModel, pictures: readonly Picture[], tree: SourceTree): string {
   return `# ${each.name}
 
 ${model.description}
@@ -135,14 +135,14 @@ function commentOn(pattern: string, name: string, tree: SourceTree): string {
   return "";
 }
 
-function guardTable({ name }: Lifecycle, { transitions }: ChartModel, tree: SourceTree): string {
+function guardTable({ name }: Lifecycle, { transitions }: StatechartModel, tree: SourceTree): string {
   const guards = [...new Set(transitions.flatMap(({ guard }) => guard ?? []))];
   const rows = guards.map((guard) => [`\`${guard}\``, commentOn(`${guard}[:(,]`, name, tree)]);
   return rows.length === 0 ? "" : `\n## Guards\n\n${markdownTable(["Guard", "True if"], rows)}`;
 }
 
 /** The links have no line numbers, so that an edit to an observer does not make the page stale. */
-function eventTable({ name }: Lifecycle, { transitions }: ChartModel, tree: SourceTree): string {
+function eventTable({ name }: Lifecycle, { transitions }: StatechartModel, tree: SourceTree): string {
   const events = transitions.map(({ event }) => event);
   const rows = Object.entries(eventSources(tree, name, events)).map(([event, sources]) => [
     `\`${event}\``,
@@ -171,7 +171,7 @@ function parentTable({ machine }: Lifecycle): string {
 }
 
 /** The reasons that a chart may record, with what they mean. */
-function reasonTable({ transitions }: ChartModel): string {
+function reasonTable({ transitions }: StatechartModel): string {
   const named = [...new Set(transitions.flatMap((transition) => transition.reasons))].sort();
   if (named.length === 0) return "This statechart records no reasons.\n";
   const rows = named.map((name) => {

@@ -5,7 +5,7 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Condition, KubeObject } from "#api/meta.ts";
 import { lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
-import { nextMoves } from "#machines/lib/reach.ts";
+import { outgoingTransitions } from "#machines/lib/reach.ts";
 import { formatDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
 import { adviceFor } from "../advice/reason-advice.ts";
@@ -153,7 +153,7 @@ export function statechartLines(kind: string, object: Explained): string[] {
   if (chart?.persistence === undefined || timeline === undefined) return [];
   const model = describe(chart.machine);
   const state = String(chart.persistence.restore(object.status).value);
-  const moves = nextMoves(model, state);
+  const moves = outgoingTransitions(model, state);
   return [
     ...historyLines(timeline),
     "",

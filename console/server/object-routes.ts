@@ -5,7 +5,7 @@ import { MapOf } from "#api/schema.ts";
 import { apiVersionOf } from "#kube/builtin.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { lifecycles } from "#machines/index.ts";
-import { type ChartModel, describe } from "#machines/lib/describe.ts";
+import { describe, type StatechartModel } from "#machines/lib/describe.ts";
 import { addRoute } from "#process/routes.ts";
 import { PlannedJob } from "../schemas.ts";
 import { resourceOf, type Watchable, watchable } from "../watchable.ts";
@@ -68,7 +68,7 @@ export function addObjectRoutes(app: FastifyInstance, callerOf: CallerOf, titleO
     },
   );
 
-  let charts: Record<string, ChartModel> | undefined;
+  let charts: Record<string, StatechartModel> | undefined;
   addRoute(
     app,
     {

@@ -11,10 +11,10 @@ import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { familyOf, isNeededBy, jobIn } from "#controllers/workflow-run/run/family.ts";
 import { type Controller, createController } from "#kube/controller.ts";
-import { drive } from "#kube/drive.ts";
 import { keysOf } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Outcome } from "#kube/outcome.ts";
+import { reconcileObject } from "#kube/reconcile.ts";
 import { StatusError } from "#kube/transport.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { storeOf } from "./result-store.ts";
@@ -57,7 +57,11 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
 
   function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const lanes = { laneOf: ({ run }: Effect) => run.metadata.name, limit: 8 };
-    return drive<Seen, BatchStatus, Effect>({ gather: () => gather(key), step, persist, run, lanes }, clock, signal);
+    return reconcileObject<Seen, BatchStatus, Effect>(
+      { gather: () => gather(key), step, persist, run, lanes },
+      clock,
+      signal,
+    );
   }
 
   async function gather(key: string): Promise<Seen | undefined> {

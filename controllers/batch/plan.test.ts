@@ -1,21 +1,21 @@
 import { expect, test } from "vitest";
 import { readLedger } from "#api/batch-ledger.ts";
 import { sharedCoresAnnotation } from "#api/batches.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import { makeRuntime } from "../scheduler/testing/builders.ts";
 import { handOut, parallelismOf } from "./plan.ts";
 
 const now = Date.parse("2026-07-06T12:00:00Z");
 
 test("a small Batch starts with one chunk, and uses its other slots if that chunk is slow", () => {
-  const probing = handOut(readLedger(undefined, 10), 4, 500, passTime(now));
+  const probing = handOut(readLedger(undefined, 10), 4, 500, reconcileTime(now));
   expect(probing.chunks.map(({ indexes }) => indexes)).toEqual([[0, 3]]);
-  expect(handOut(probing, 4, 500, passTime(now + 199))).toEqual(probing);
-  expect(handOut(probing, 4, 500, passTime(now + 200)).chunks).toHaveLength(4);
+  expect(handOut(probing, 4, 500, reconcileTime(now + 199))).toEqual(probing);
+  expect(handOut(probing, 4, 500, reconcileTime(now + 200)).chunks).toHaveLength(4);
 });
 
 test("a large Batch uses all its slots from the start", () => {
-  expect(handOut(readLedger(undefined, 1000), 4, 500, passTime(now)).chunks).toHaveLength(4);
+  expect(handOut(readLedger(undefined, 1000), 4, 500, reconcileTime(now)).chunks).toHaveLength(4);
 });
 
 test.each([

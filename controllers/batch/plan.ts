@@ -9,7 +9,7 @@ import { completionsOf, sharedCoresAnnotation } from "#api/batches.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { capacityOf, replicasOf } from "#api/runtimes.ts";
-import type { PassTime, PassTimer } from "#kube/pass-time.ts";
+import type { ReconcileTime, ReconcileTimer } from "#kube/reconcile-time.ts";
 import { lowest, sizeOf, subtract } from "#util/index-set.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 
@@ -68,7 +68,7 @@ export function storeWorkOf({ items, combine }: BatchSpec, ledger: Ledger): "Lis
 }
 
 /** Returns the ledger with a chunk that has no items, once no other chunk is active. */
-export function handOutStoreWork(ledger: Ledger, { hasPassed }: PassTime): Ledger {
+export function handOutStoreWork(ledger: Ledger, { hasPassed }: ReconcileTime): Ledger {
   const { chunks, nextChunk, failures, retryTime } = ledger;
   if (chunks.length > 0 || !hasPassed(parseTime(retryTime) ?? 0)) return ledger;
   const chunk = { number: nextChunk, indexes: [], ...(failures !== undefined && { failures }) };
@@ -80,7 +80,7 @@ export function handOut(
   ledger: Ledger,
   parallelism: number,
   elapsedMs: number,
-  { now, hasPassed, wakeAt }: PassTimer,
+  { now, hasPassed, wakeAt }: ReconcileTimer,
   maxSize = maxChunkItems,
 ): Ledger {
   if (!hasPassed(parseTime(ledger.retryTime) ?? 0)) return ledger;

@@ -10,8 +10,8 @@ import { withKstatus } from "#api/kstatus.ts";
 import type { Condition } from "#api/meta.ts";
 import type { Reason } from "#api/reasons.ts";
 import { isTerminal } from "#api/runs.ts";
-import type { Step } from "#kube/drive.ts";
-import type { PassTimer } from "#kube/pass-time.ts";
+import type { Decision } from "#kube/reconcile.ts";
+import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { batchMachine, batchStatus, restoreBatch } from "#machines/batch/machine.ts";
 import { withHistory } from "#machines/lib/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
@@ -30,7 +30,7 @@ export type Effect =
   | { readonly type: "create"; readonly number: number; readonly run: NewChunk }
   | { readonly type: "cancel" | "delete"; readonly run: Run };
 
-export function step(found: Seen, time: PassTimer): Step<BatchStatus, Effect> {
+export function step(found: Seen, time: ReconcileTimer): Decision<BatchStatus, Effect> {
   const { now } = time;
   const old = found.batch.status ?? batchStatus(restoreBatch(undefined));
   const recorded = account(found, readLedger(old.ledger, completionsOf(found.batch.spec)), now);

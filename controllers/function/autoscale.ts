@@ -1,5 +1,5 @@
 import type { FunctionScaling } from "#api/functions.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 
 /** The numbers of replicas that a Function has needed recently. It exists only in memory, so that load causes no writes. */
 export interface Needs {
@@ -21,7 +21,7 @@ export function autoscale(
   before: Needs,
   needed: number,
   scaling: FunctionScaling,
-  { now, hasPassed }: PassTime,
+  { now, hasPassed }: ReconcileTime,
 ): Scale {
   const { minReplicas, maxReplicas, idleTimeoutMs } = scaling;
   const current = Math.min(needed, maxReplicas);

@@ -10,10 +10,10 @@ import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
-import { drive, type Step } from "#kube/drive.ts";
 import { createInformer, keysOf } from "#kube/informer.ts";
 import type { Outcome } from "#kube/outcome.ts";
-import type { PassTimer } from "#kube/pass-time.ts";
+import { type Decision, reconcileObject } from "#kube/reconcile.ts";
+import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { type FunctionEffect, functionMachine, functionStatus, restoreFunction } from "#machines/function/machine.ts";
 import { withHistory } from "#machines/lib/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
@@ -96,7 +96,7 @@ export function createFunctionController(
   }
 
   function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    return drive<Gathered, FunctionStatus, Effect>(
+    return reconcileObject<Gathered, FunctionStatus, Effect>(
       {
         gather: () => gather(key),
         step,
@@ -142,7 +142,7 @@ export function createFunctionController(
     };
   }
 
-  function desiredReplicas({ owner, hash, replicas }: Gathered, time: PassTimer): number {
+  function desiredReplicas({ owner, hash, replicas }: Gathered, time: ReconcileTimer): number {
     const { spec, status } = owner;
     const { uid } = owner.metadata;
     const scaling = scalingOf(spec);
@@ -170,7 +170,7 @@ export function createFunctionController(
     return Math.max(scaled.desired, Math.min(Number(isWaking), scaling.maxReplicas));
   }
 
-  function step(gathered: Gathered, time: PassTimer): Step<FunctionStatus, Effect> {
+  function step(gathered: Gathered, time: ReconcileTimer): Decision<FunctionStatus, Effect> {
     const { now } = time;
     const seen = { ...gathered, desired: desiredReplicas(gathered, time) };
     const old = seen.owner.status ?? functionStatus(restoreFunction(undefined));

@@ -3,7 +3,7 @@
 import { replicaIndex } from "#api/functions.ts";
 import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
 import type { Reason } from "#api/reasons.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import * as rollout from "#machines/function/status.ts";
 import { clip } from "#machines/lib/text.ts";
 import { exponentialDelay } from "#util/backoff.ts";
@@ -51,7 +51,7 @@ export function forgetTime(seen: Seen, status: FunctionStatus, revision: Functio
 }
 
 /** Returns the status with new failures recorded, and old failures removed. */
-export function recordFailures(seen: Seen, status: FunctionStatus, { now, hasPassed }: PassTime): FunctionStatus {
+export function recordFailures(seen: Seen, status: FunctionStatus, { now, hasPassed }: ReconcileTime): FunctionStatus {
   if (status.revisions === undefined) return status;
   const revisions = status.revisions.map((revision) => {
     const { failure, ...rest } = revision;

@@ -2,7 +2,7 @@ import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { Reason } from "#api/reasons.ts";
 import { requestsOf } from "#api/runs.ts";
-import type { PassTimer } from "#kube/pass-time.ts";
+import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import { forgetTime, hasFailed, isFailing, retryTime } from "./failures.ts";
@@ -35,7 +35,7 @@ const keptFailedMs = 30_000;
  *   the rollout would otherwise wait forever. Calls then wait until the new replica has loaded, or P3 has restored the old one.
  * - P6: If replicas share a Pod and another Pod has become ready since, move one of them.
  */
-export function plan(seen: Seen, status: FunctionStatus, { now, hasPassed, wakeAt }: PassTimer): ReplicaChange[] {
+export function plan(seen: Seen, status: FunctionStatus, { now, hasPassed, wakeAt }: ReconcileTimer): ReplicaChange[] {
   const [latest, deployed] = [latestRevision(status), deployedRevision(status)];
   const wanted = wantedReplicas(seen, status);
   const desired = Math.min(seen.desired, wanted);

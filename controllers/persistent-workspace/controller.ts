@@ -13,11 +13,11 @@ import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordWarning, workspaceWarning } from "#controllers/status-events.ts";
 import { type Pod, pods, type ReplicaSet } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
-import { drive } from "#kube/drive.ts";
 import { keysOf } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import { reconcileObject } from "#kube/reconcile.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { withHistory } from "#machines/lib/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
@@ -149,7 +149,7 @@ export function createPersistentWorkspace(
   }
 
   function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    return drive<Gathered, PersistentWorkspaceStatus, PersistentWorkspaceEffect>(
+    return reconcileObject<Gathered, PersistentWorkspaceStatus, PersistentWorkspaceEffect>(
       { gather: () => gather(key), step, persist, run, nextWake },
       clock,
       signal,
@@ -232,7 +232,7 @@ export function createPersistentWorkspace(
     return set?.metadata.uid === owner?.uid ? set : undefined;
   }
 
-  function step(gathered: Gathered, time: PassTime) {
+  function step(gathered: Gathered, time: ReconcileTime) {
     const seen = { ...gathered, ...time };
     const settled = settle({
       machine: persistentWorkspaceMachine,

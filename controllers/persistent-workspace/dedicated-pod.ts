@@ -7,7 +7,7 @@ import { isolatedPodsOf } from "#api/runtimes.ts";
 import { whyPodIsRejected } from "#api/workspace-pod.ts";
 import { isReady } from "#controllers/pods.ts";
 import { type ContainerStatus, conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { isFatal, mostUrgent, type PodProblem, timeLeft } from "#machines/persistent-workspace/pod-problems.ts";
 import { parseTime } from "#util/time.ts";
 
@@ -33,7 +33,7 @@ export interface SeenPod {
 
 const blockedBy = (problem: PodProblem): PodProgress => ({ problems: [problem], message: problem.message });
 
-export function podProgress(seen: SeenPod, { now, hasPassed }: PassTime): PodProgress {
+export function podProgress(seen: SeenPod, { now, hasPassed }: ReconcileTime): PodProgress {
   const { workspace, runtime, hasContainers, set, pod } = seen;
   const { pod: containers } = workspace.spec;
   const rejection = containers && whyPodIsRejected(containers, runtime, hasContainers);

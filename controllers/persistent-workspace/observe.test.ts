@@ -3,7 +3,7 @@ import type { PersistentWorkspaceSpec, PersistentWorkspaceStatus } from "#api/ki
 import { workspaceFinalizer } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
 import type { Pod } from "#kube/builtin.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import {
@@ -20,7 +20,7 @@ const ago = (ms: number) => timestamp(now - ms);
 const observe = (given: Seen, status: PersistentWorkspaceStatus, time: number) =>
   nextEvent(persistentWorkspaceMachine, restorePersistentWorkspace(status), workspaceObservers, {
     ...given,
-    ...passTime(time),
+    ...reconcileTime(time),
   });
 
 function pod(
@@ -171,7 +171,7 @@ test("the path matches the specification literally", () => {
 });
 
 function due(given: Given, status: PersistentWorkspaceStatus): number | undefined {
-  const time = passTime(now);
+  const time = reconcileTime(now);
   nextEvent(persistentWorkspaceMachine, restorePersistentWorkspace(status), workspaceObservers, {
     ...seen(given),
     ...time,

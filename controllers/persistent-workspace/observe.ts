@@ -5,7 +5,7 @@ import { dedicatedPaths } from "#api/pod-layout.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { describeEnd, hasEnded, isDeleting, isDraining, isEvicted, isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { persistentWorkspaceMachine } from "#machines/persistent-workspace/machine.ts";
 import type { LoseReason, WorkspaceFields } from "#machines/persistent-workspace/status.ts";
@@ -43,7 +43,7 @@ export const unusedDelayMs = 1000;
 /** The same delay while the workspace's job is running. The steps of a large workflow can be seconds apart. */
 const betweenStepsMs = 30_000;
 
-export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Seen & PassTime> = {
+export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Seen & ReconcileTime> = {
   DELETED: ({ workspace, now }) => (isDeleted(workspace) ? { now } : undefined),
   NOT_DELETED: ({ workspace }) => (isDeleted(workspace) ? undefined : {}),
   FINALIZER_LEFT: ({ workspace }) => (hasFinalizer(workspace) ? {} : undefined),
@@ -128,7 +128,7 @@ function choosePod({
   awaitsMorePods,
   dedicated,
   hasPassed,
-}: Seen & PassTime): Pod | undefined {
+}: Seen & ReconcileTime): Pod | undefined {
   if (dedicated?.pod && isReady(dedicated.pod) && !isDraining(dedicated.pod)) return dedicated.pod;
   const sorted = [...candidates].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const pick = sorted[fnv1a32(workspace.metadata.uid) % sorted.length];

@@ -10,11 +10,11 @@ import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordWarning, runWarning } from "#controllers/status-events.ts";
 import { pods } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
-import { drive } from "#kube/drive.ts";
 import { keysOf } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, byDeadline, done, type Outcome } from "#kube/outcome.ts";
-import { type PassTime, passTime } from "#kube/pass-time.ts";
+import { reconcileObject } from "#kube/reconcile.ts";
+import { type ReconcileTime, reconcileTime } from "#kube/reconcile-time.ts";
 import { withHistory } from "#machines/lib/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
@@ -28,7 +28,7 @@ interface Gathered extends Seen {
   readonly cacheIsStale: boolean;
 }
 
-const observe = (seen: Seen, snapshot: RunSnapshot, time: PassTime) =>
+const observe = (seen: Seen, snapshot: RunSnapshot, time: ReconcileTime) =>
   nextEvent(runMachine, snapshot, recoveryObservers, { ...seen, ...time }, "controller");
 
 /** Unassigns Runs from lost Pods, ends Runs whose Runtime was deleted, resumes sessions, and pauses sessions automatically. */
@@ -73,13 +73,13 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const outcome = await recover(key, signal);
-    const time = passTime(clock.now());
+    const time = reconcileTime(clock.now());
     await pauseIfDue(key, time);
     return byDeadline(outcome, time.nextDeadline(), clock.now());
   }
 
   /** The request goes into the spec, so that the session stays paused until its user resumes it. */
-  async function pauseIfDue(key: string, time: PassTime): Promise<void> {
+  async function pauseIfDue(key: string, time: ReconcileTime): Promise<void> {
     const run = informers.runs.get(key);
     if (run === undefined) return;
     const { namespace, resourceVersion } = run.metadata;
@@ -89,7 +89,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
   }
 
   function recover(key: string, signal: AbortSignal): Promise<Outcome> {
-    return drive<Gathered, RunStatus, never>(
+    return reconcileObject<Gathered, RunStatus, never>(
       {
         gather: () => gather(key),
         step: (seen, time) => {
@@ -127,7 +127,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
       runtimeExists: informers.runtimes.get(inNamespace(run.spec.runtime)) !== undefined,
       runningSince: sightings.since(run),
     };
-    if (observe(cached, restoreRun(run.status), passTime(clock.now())) === undefined) return cached;
+    if (observe(cached, restoreRun(run.status), reconcileTime(clock.now())) === undefined) return cached;
     const namespace = run.metadata.namespace;
     const [live, pod, runtime] = await Promise.all([
       orNothing(runClient.get({ namespace, name: run.metadata.name })),

@@ -2,7 +2,7 @@ import type { Run } from "#api/kinds/run.ts";
 import { retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
 import { describeEnd, hasEnded, isEvicted, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { LostReason, runMachine } from "#machines/run/machine.ts";
 import type { RunFields } from "#machines/run/status.ts";
@@ -20,7 +20,7 @@ export interface Seen {
   readonly runningSince: number | undefined;
 }
 
-export const recoveryObservers: Observers<typeof runMachine, Seen & PassTime> = {
+export const recoveryObservers: Observers<typeof runMachine, Seen & ReconcileTime> = {
   POD_LOST: (seen, status) => {
     const { run, runtimeExists, now } = seen;
     const lost = lostPod(seen, status) ?? silent(seen, status);
@@ -42,7 +42,7 @@ interface Lost {
 }
 
 /** A Pod that is merely not ready is not lost, because it may still be executing Runs. */
-function lostPod({ pod, hasPassed }: Seen & PassTime, status: RunFields): Lost | undefined {
+function lostPod({ pod, hasPassed }: Seen & ReconcileTime, status: RunFields): Lost | undefined {
   const name = status.assignedPod;
   if (pod === undefined) return { reason: "PodDeleted", message: `Pod ${name} was deleted` };
   if (pod.metadata.uid !== status.assignedPodUID) {
@@ -59,7 +59,7 @@ function lostPod({ pod, hasPassed }: Seen & PassTime, status: RunFields): Lost |
 
 const endReason = (pod: Pod): LostReason => (isEvicted(pod) ? "PodEvicted" : "PodDeleted");
 
-function silent(seen: Seen & PassTime, status: RunFields): Lost | undefined {
+function silent(seen: Seen & ReconcileTime, status: RunFields): Lost | undefined {
   if (!seen.hasPassed(silenceDeadline(seen, status))) return undefined;
   return {
     reason: "NodeLost",

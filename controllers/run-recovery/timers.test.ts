@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { RunStatus } from "#api/kinds/run.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { restoreRun, runMachine } from "#machines/run/machine.ts";
 import { timestamp } from "#util/time.ts";
@@ -15,7 +15,7 @@ function deadline(
 ): number | undefined {
   const run = { metadata: { uid: "uid", name: "r" }, spec: { runtime: "bash", ...spec } };
   const pod = { metadata: { uid: "u1", name: "p", ...deletion }, spec: { containers: [] } };
-  const time = passTime(now);
+  const time = reconcileTime(now);
   const seen = { run, pod, runtimeExists: true, runningSince: now, ...time };
   nextEvent(runMachine, restoreRun({ phase, assignedPodUID: "u1" }), recoveryObservers, seen, "controller");
   return time.nextDeadline();

@@ -5,7 +5,7 @@ import { settleMs } from "#api/retirement.ts";
 import type { Autoscaling } from "#api/runtimes.ts";
 import { isReady } from "#controllers/pods.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { pack, plainRequest, type Request } from "./demand.ts";
 import {
   drainingSince,
@@ -77,7 +77,7 @@ const fullestFirst = (a: ScaledPod, b: ScaledPod) =>
  * - A4: Remove the marked Pods when the marks have settled (see `api/retirement.ts`).
  * - A5: If there are more Pods than the maximum, drain the emptiest Pods. They keep their work for as long as it takes.
  */
-export function autoscale(seen: SeenScaled, { now, hasPassed }: PassTime): ScalePlan {
+export function autoscale(seen: SeenScaled, { now, hasPassed }: ReconcileTime): ScalePlan {
   const { policy, current } = seen;
   const living = (current?.pods ?? []).filter((one) => !isGone(one)).sort(fullestFirst);
   const kept = living.slice(0, policy.maxReplicas);

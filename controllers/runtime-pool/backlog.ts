@@ -9,7 +9,7 @@ import { awaitsSlot } from "#controllers/informers.ts";
 import { DueSet } from "#controllers/scheduler/due-set.ts";
 import { pendingAction } from "#controllers/scheduler/policies/pending.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
-import type { PassTimer } from "#kube/pass-time.ts";
+import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { fitsInto, type Request } from "./demand.ts";
 
 export interface Backlog {
@@ -35,7 +35,7 @@ export class Backlogs {
     if (next !== undefined && awaitsSlot(next)) this.#add(next);
   }
 
-  of(runtime: Runtime, { now, wakeAt }: PassTimer): Backlog {
+  of(runtime: Runtime, { now, wakeAt }: ReconcileTimer): Backlog {
     const queue = this.#queues.get(keyOf(runtime));
     if (queue === undefined) return { waiting: [], count: 0 };
     for (let uid = queue.due.take(now); uid !== undefined; uid = queue.due.take(now)) sort(queue, uid, now);

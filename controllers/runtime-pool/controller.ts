@@ -16,7 +16,7 @@ import { apiVersionOf, type Pod, type PodTemplateSpec, type ReplicaSet } from "#
 import { type Controller, createController } from "#kube/controller.ts";
 import { keysOf } from "#kube/informer.ts";
 import { after, byDeadline, done, type Outcome } from "#kube/outcome.ts";
-import { type PassTimer, passTime } from "#kube/pass-time.ts";
+import { type ReconcileTimer, reconcileTime } from "#kube/reconcile-time.ts";
 import { hash8 } from "#util/hash.ts";
 import { jsonEqual } from "#util/json.ts";
 import { autoscale, type SeenScaled } from "./autoscale.ts";
@@ -160,7 +160,7 @@ export function createRuntimePool(
       if (!isInUse) await identities?.release(key, signal);
       return done;
     }
-    const time = passTime(clock.now());
+    const time = reconcileTime(clock.now());
     const { template, hash } = templateOf(runtime);
     const { split, ...seen } = gather(runtime, hash);
     const backlog = usage.backlogOf(runtime, time);
@@ -292,7 +292,7 @@ export function createRuntimePool(
     runtime: Runtime,
     seen: Seen & Pick<SeenScaled, "current">,
     { waiting }: Backlog,
-    time: PassTimer,
+    time: ReconcileTimer,
   ) {
     const key = keyOf(runtime);
     const policy = autoscalingOf(runtime.spec);
@@ -310,7 +310,7 @@ export function createRuntimePool(
     return { replicas: plan.replicas, plans: [plan, observeOld({ ...seen, replicas: plan.replicas }, time)] };
   }
 
-  function planIsolated(key: string, seen: SeenIsolated, time: PassTimer): Plan {
+  function planIsolated(key: string, seen: SeenIsolated, time: ReconcileTimer): Plan {
     const plan = observeIsolated(seen, time);
     if (informers.runs.byIndex("awaitsPod", key).length > 0) return plan;
     const delayed = delayRefill(plan, refills.get(key), time);
@@ -318,7 +318,7 @@ export function createRuntimePool(
     return delayed;
   }
 
-  function planEviction(runtime: Runtime, time: PassTimer): Plan {
+  function planEviction(runtime: Runtime, time: ReconcileTimer): Plan {
     const key = keyOf(runtime);
     const pods = setsOf(runtime).flatMap((set) => (isReader(set) ? [] : withPods(set).pods));
     const userAnnotations = (runtime.spec.template.metadata as PodTemplateSpec["metadata"])?.annotations ?? {};

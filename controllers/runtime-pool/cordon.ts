@@ -4,7 +4,7 @@ import { annotations } from "#api/labels.ts";
 import { settleMs } from "#api/retirement.ts";
 import { isReady } from "#controllers/pods.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { timestamp } from "#util/time.ts";
 import type { ScaledPod } from "./autoscale.ts";
 import { drainingSince, haveDrainedFor, isGone, isLeaving, livingOf, type Plan, type PoolChange } from "./observe.ts";
@@ -94,7 +94,7 @@ const isEmpty = (one: PlacedPod) => one.activeRuns === 0 && !one.hasLiveWorkspac
  * - C2: Do not scale down while a cordoned Pod has work and is not ready, because the ReplicaSet would delete that Pod first.
  * - C3: Remove the empty cordoned Pods when all other Pods are ready, because a node may stay cordoned without being drained.
  */
-export function withCordoned(plan: Plan, { actual, open, cordoned }: Split, time: PassTime): Plan {
+export function withCordoned(plan: Plan, { actual, open, cordoned }: Split, time: ReconcileTime): Plan {
   if (cordoned.length === 0) return plan;
   const { set } = actual;
   const mayShrink = cordoned.every((one) => isReady(one.pod) || isEmpty(one));

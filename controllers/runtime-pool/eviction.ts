@@ -2,7 +2,7 @@
 
 import { annotations, labels } from "#api/labels.ts";
 import { settleMs } from "#api/retirement.ts";
-import type { PassTimer } from "#kube/pass-time.ts";
+import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import type { IdleSince } from "./autoscale.ts";
 import type { PlacedPod } from "./cordon.ts";
 import { drainingSince, isGone, isIdle, type Plan, type PoolChange } from "./observe.ts";
@@ -39,7 +39,7 @@ export interface SeenEviction {
  */
 export function observeEviction(
   seen: SeenEviction,
-  { now, hasPassed, wakeAt }: PassTimer,
+  { now, hasPassed, wakeAt }: ReconcileTimer,
 ): Plan & { readonly idleSince: IdleSince } {
   const idleSince = new Map<string, number>();
   const blocks: PoolChange[] = [];

@@ -10,7 +10,7 @@
 import { annotations } from "#api/labels.ts";
 import { hasEnded, isDeleting, isReady, reservationOf } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
-import type { PassTimer } from "#kube/pass-time.ts";
+import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
 import { observeQuota, type Plan, type PoolChange, type PoolPod } from "./observe.ts";
 
@@ -58,7 +58,7 @@ export interface SeenIsolated {
  * - S6: End the reservation of a Pod that a Run took first.
  * - S7: Make a ReplicaSet that exceeds a quota try again periodically.
  */
-export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: SeenIsolated, time: PassTimer): Plan {
+export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: SeenIsolated, time: ReconcileTimer): Plan {
   const changes: PoolChange[] = [];
   const isOver = (since: number | undefined, ms: number) => since !== undefined && time.hasPassed(since + ms);
   const isBroken = (pod: Pod | undefined) => pod !== undefined && isOver(unreadySince(pod), unreadyMs);

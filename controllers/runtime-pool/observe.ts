@@ -2,7 +2,7 @@ import { annotations } from "#api/labels.ts";
 import { leavingCost, settleMs } from "#api/retirement.ts";
 import { hasEnded, isDeleting, isReady as isPodReady } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
-import type { PassTime, PassTimer } from "#kube/pass-time.ts";
+import type { ReconcileTime, ReconcileTimer } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
 import { quotaRetryMs, quotaRetryTime, shortageOf } from "./shortage.ts";
 
@@ -79,18 +79,18 @@ export const isIdle = (one: PoolPod) => one.activeRuns === 0 && !one.holdsWorksp
  * - S8: Remove an old ReplicaSet that has no Pods.
  * - S9: If new Pods are waiting for capacity, remove empty old Pods down to the minimum, but never the last working Pod.
  */
-export function observe(seen: Seen, time: PassTime): Plan {
+export function observe(seen: Seen, time: ReconcileTime): Plan {
   if (seen.current === undefined) return { changes: [{ kind: "create", replicas: seen.replicas }] };
   return { changes: [...shapeCurrent(seen.current, seen, time), ...shapeOld(seen, time)] };
 }
 
 /** Like {@link observe}, but plans only the ReplicaSets of earlier templates. */
-export function observeOld(seen: Seen, time: PassTime): Plan {
+export function observeOld(seen: Seen, time: ReconcileTime): Plan {
   return { changes: shapeOld(seen, time) };
 }
 
 /** Whether all of these Pods were marked as draining at least this long ago. */
-export const haveDrainedFor = (ms: number, pods: readonly PoolPod[], { now, hasPassed }: PassTime): boolean =>
+export const haveDrainedFor = (ms: number, pods: readonly PoolPod[], { now, hasPassed }: ReconcileTime): boolean =>
   pods.every((one) => hasPassed((drainingSince(one) ?? now) + ms));
 
 /** How a rollout treats the old Pods that stand in for new Pods that are not ready yet. */
@@ -127,7 +127,7 @@ export function rolloutOf({ current, old, replicas, minAvailable = Number.POSITI
   return { updated, shortage, displaced, kept: standIns.filter((one) => !displaced.includes(one)) };
 }
 
-function shapeOld(seen: Seen, time: PassTime): PoolChange[] {
+function shapeOld(seen: Seen, time: ReconcileTime): PoolChange[] {
   if (seen.current === undefined || seen.old.length === 0) return [];
   const { kept, displaced } = rolloutOf(seen);
   const marks = [
@@ -160,7 +160,7 @@ function shapeOld(seen: Seen, time: PassTime): PoolChange[] {
 }
 
 /** Makes a ReplicaSet that exceeds a quota try again periodically. */
-export function observeQuota(set: ReplicaSet | undefined, time: PassTimer): Plan {
+export function observeQuota(set: ReplicaSet | undefined, time: ReconcileTimer): Plan {
   if (set === undefined || !time.hasPassed(quotaRetryTime(set))) return { changes: [] };
   time.wakeAt(time.now + quotaRetryMs);
   return { changes: [{ kind: "retry", set }] };
@@ -169,7 +169,7 @@ export function observeQuota(set: ReplicaSet | undefined, time: PassTimer): Plan
 function shapeCurrent(
   { set, pods }: { set: ReplicaSet; pods: readonly PoolPod[] },
   seen: Seen,
-  time: PassTime,
+  time: ReconcileTime,
 ): PoolChange[] {
   const living = livingOf(set, pods);
   const draining = living.filter((one) => drainingSince(one) !== undefined);
@@ -227,7 +227,7 @@ interface Leave {
 }
 
 /** Removes draining Pods that are idle or have timed out from their ReplicaSet. */
-function letGo({ set, living, leaving, replicas }: Leave, seen: Seen, time: PassTime): PoolChange[] {
+function letGo({ set, living, leaving, replicas }: Leave, seen: Seen, time: ReconcileTime): PoolChange[] {
   const over: PoolPod[] = [];
   for (const one of leaving) {
     const since = drainingSince(one);

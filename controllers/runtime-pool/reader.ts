@@ -7,7 +7,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { podContainers, podVolumes } from "#api/pod-layout.ts";
 import type { PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { storeAccess, storeOfPod } from "#stores/descriptors.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
@@ -17,7 +17,7 @@ import type { Plan } from "./observe.ts";
 export const readerHash = "reader";
 
 /** The reader exists for as long as an annotation on the Runtime requests it. An outdated reader is replaced. */
-export function observeReader({ metadata, spec }: Runtime, set: ReplicaSet | undefined, time: PassTime): Plan {
+export function observeReader({ metadata, spec }: Runtime, set: ReplicaSet | undefined, time: ReconcileTime): Plan {
   const isRequested = !time.hasPassed(parseTime(metadata.annotations?.[annotations.readUntil]) ?? 0);
   if (spec.artifactStore !== undefined && isRequested && (set === undefined || isCurrent(set.spec.template, spec)))
     return { changes: set === undefined ? [{ kind: "create", replicas: 1 }] : [] };

@@ -4,7 +4,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { autoscalingOf, isolatedPodsOf } from "#api/runtimes.ts";
 import { isDraining, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
 import { isGone, type Rollout, type Seen } from "./observe.ts";
 
@@ -39,7 +39,7 @@ export function isPoolReady(
 export function hasStalled(
   { set, pods }: Seen["old"][number],
   isWaitingForWork: boolean,
-  { hasPassed }: PassTime,
+  { hasPassed }: ReconcileTime,
 ): boolean {
   const waitMs = isWaitingForWork ? Number.POSITIVE_INFINITY : progressDeadlineMs;
   const unready = pods.filter(

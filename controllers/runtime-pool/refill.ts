@@ -1,5 +1,5 @@
 /** Delays the replacement of a warm Pod that a job has just taken, because starting a Pod would slow down the start of that job. */
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import type { Plan } from "./observe.ts";
 
 export const refillDelayMs = 250;
@@ -12,7 +12,7 @@ export const refillDelayMs = 250;
 export function delayRefill(
   plan: Plan,
   pending: number | undefined,
-  { now, hasPassed }: PassTime,
+  { now, hasPassed }: ReconcileTime,
 ): Plan & { readonly refillAt?: number } {
   const isTaken = plan.changes.some((change) => change.kind === "reserve" && change.workspace !== undefined);
   const refillAt = pending ?? (isTaken ? now + refillDelayMs : now);

@@ -5,7 +5,7 @@ import { annotations } from "#api/labels.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { hasEnded, isDeleting, isIsolated, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
 import type { Problem } from "./problem.ts";
 
@@ -26,7 +26,7 @@ export function observeStartup(
   runtime: Runtime,
   pods: readonly Pod[],
   wasUsed: (pod: Pod) => boolean,
-  time: PassTime,
+  time: ReconcileTime,
 ): Startup {
   const living = pods.filter((pod) => !isDeleting(pod) && !hasEnded(pod));
   const starting = living.filter(

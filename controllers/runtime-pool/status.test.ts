@@ -3,7 +3,7 @@ import { findCondition } from "#api/conditions.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Condition } from "#api/meta.ts";
 import type { ContainerStatus, Pod, PodCondition, ReplicaSet } from "#kube/builtin.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import type { Seen } from "./observe.ts";
 import type { Problem } from "./problem.ts";
 import { statusOf } from "./status.ts";
@@ -86,7 +86,7 @@ const cases: Record<string, { seen: Seen; problem?: Problem; degraded: string }>
 };
 
 test.each(Object.entries(cases))("%s", (_, { seen: given, problem, degraded }) => {
-  const status = statusOf(runtime, given, passTime(now), problem);
+  const status = statusOf(runtime, given, reconcileTime(now), problem);
   const condition = findCondition(status.conditions as Condition[], "Degraded");
   expect(`${condition?.status} ${condition?.reason} ${condition?.message}`).toBe(degraded);
   expect(status.observedGeneration).toBe(3);
@@ -96,9 +96,13 @@ test("a Runtime with only isolated Pods is unavailable while they cannot be crea
   const none: Seen = { replicas: 0, drainTimeoutMs: 1, current: undefined, old: [] };
   const onlyIsolated = { ...runtime, spec: { ...runtime.spec, replicas: 0, isolatedPods: { warm: 1 } } };
   const conditionsOf = ({ current }: Seen, startup?: Problem) =>
-    statusOf(onlyIsolated, { ...none, startup }, passTime(now), undefined, current ? [current] : []).conditions?.map(
-      ({ type, status, message }) => `${type} ${status} ${message}`,
-    );
+    statusOf(
+      onlyIsolated,
+      { ...none, startup },
+      reconcileTime(now),
+      undefined,
+      current ? [current] : [],
+    ).conditions?.map(({ type, status, message }) => `${type} ${status} ${message}`);
   const startup: Problem = { reason: "PodsFailing", message: "stuck" };
   expect(conditionsOf(seen([{}]), startup)).toEqual(
     expect.arrayContaining(["Available False no isolated Pod is ready", "Degraded True stuck"]),

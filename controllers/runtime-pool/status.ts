@@ -5,7 +5,7 @@ import { labels } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
 import { hasEnded, isDeleting, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { type PoolPod, rolloutOf, type Seen } from "./observe.ts";
 import type { Problem } from "./problem.ts";
 import { hasStalled, isPoolReady } from "./readiness.ts";
@@ -24,7 +24,7 @@ const isLiving = (pod: Pod) => !isDeleting(pod) && !hasEnded(pod);
 export function statusOf(
   runtime: Runtime,
   seen: Seen & { readonly startup?: Problem | undefined; readonly warning?: Problem | undefined },
-  time: PassTime,
+  time: ReconcileTime,
   problem?: Problem,
   isolated: readonly (Seen["old"][number] & { readonly isCurrent?: boolean })[] = [],
 ): RuntimeStatus {

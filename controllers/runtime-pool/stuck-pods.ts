@@ -5,14 +5,14 @@
 
 import { podContainers } from "#api/pod-layout.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
 import { livingOf, type Plan, type Seen } from "./observe.ts";
 
 /** Longer than the executor's watchdog takes to restart its container. */
 const stuckMs = 90_000;
 
-export function observeStuckPods(current: Seen["current"], { now, hasPassed }: PassTime): Plan {
+export function observeStuckPods(current: Seen["current"], { now, hasPassed }: ReconcileTime): Plan {
   const living = current === undefined ? [] : livingOf(current.set, current.pods);
   const [first] = living
     .filter((one) => unreadySince(one.pod) !== undefined && one.holder === undefined)

@@ -9,7 +9,7 @@ import type { Informers } from "#controllers/informers.ts";
 import { isOfRunningJob, isPending, podsForJobs } from "#controllers/persistent-workspace/jobs.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
 import type { Pod } from "#kube/builtin.ts";
-import type { PassTimer } from "#kube/pass-time.ts";
+import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import type { ScaledPod } from "./autoscale.ts";
 import { type Backlog, Backlogs } from "./backlog.ts";
 import type { Request } from "./demand.ts";
@@ -97,7 +97,7 @@ export function poolUsage(informers: Informers) {
 
   return {
     poolPod,
-    backlogOf: (runtime: Runtime, time: PassTimer) => backlogs.of(runtime, time),
+    backlogOf: (runtime: Runtime, time: ReconcileTimer) => backlogs.of(runtime, time),
     podsForWorkspaces,
     waitingOf,
   };

@@ -9,11 +9,11 @@ import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { gatesWait, recordEvent, workflowEnd } from "#controllers/status-events.ts";
 import { type Controller, createController } from "#kube/controller.ts";
-import { drive } from "#kube/drive.ts";
 import { inSlices } from "#kube/in-slices.ts";
 import { keysOf } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
+import { reconcileObject } from "#kube/reconcile.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
 import { createActionInbox } from "./actions/inbox.ts";
@@ -65,7 +65,7 @@ export function createWorkflowRunController(
   const states = new Map<string, RunState>();
   const throttle = createThrottle(clock);
   const family = familyOf(informers);
-  const turnsOf = createGroups(informers, clock, (run) => controller.enqueue(keyOf(run)));
+  const groupEventsOf = createGroups(informers, clock, (run) => controller.enqueue(keyOf(run)));
   const effects = createEffects(deps, informers, {
     workspaceTtlSeconds: settings.workspaceTtlSeconds,
     freeze: sources.freeze,
@@ -142,11 +142,14 @@ export function createWorkflowRunController(
 
   function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     let limiter: Limiter | undefined;
-    return drive<ObservedState, WorkflowRunStatus, Effect | FollowUp | ReportResults>(
+    return reconcileObject<ObservedState, WorkflowRunStatus, Effect | FollowUp | ReportResults>(
       {
         gather: () => gather(key),
         step: async (observed, time) => {
-          const update = await inSlices(advancing({ ...observed, turns: turnsOf(observed.run, time) }, time), clock);
+          const update = await inSlices(
+            advancing({ ...observed, groupEvents: groupEventsOf(observed.run, time) }, time),
+            clock,
+          );
           const { status, changed, effects: due, results, applied } = update;
           limiter = pace(observed.run, status, signal);
           if (due.length > 0 && limiter === undefined) throttle.noteSmallRun();

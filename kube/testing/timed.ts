@@ -1,11 +1,11 @@
-import { type PassTimer, passTime } from "#kube/pass-time.ts";
+import { type ReconcileTimer, reconcileTime } from "#kube/reconcile-time.ts";
 
 /** Runs a planner at the given time, and adds the delay of the timer that it set to its result. */
 export function timed<T extends object>(
   now: number,
-  plan: (time: PassTimer) => T,
+  plan: (time: ReconcileTimer) => T,
 ): T & { nextDeadlineMs: number | undefined } {
-  const time = passTime(now);
+  const time = reconcileTime(now);
   const result = plan(time);
   const deadline = time.nextDeadline();
   return { ...result, nextDeadlineMs: deadline === undefined ? undefined : deadline - now };

@@ -17,30 +17,30 @@ export interface AttemptContext {
   outcome?: AttemptOutcome | undefined;
 }
 
-type Move<Type> = (context: AttemptContext, event: Extract<AttemptEvent, { type: Type }>) => AttemptContext;
+type Update<Type> = (context: AttemptContext, event: Extract<AttemptEvent, { type: Type }>) => AttemptContext;
 
-export const handBack: Move<"REFUSE"> = (_, { message }) => ({ outcome: { kind: "HandedBack", message } });
-export const cancel: Move<"CANCEL"> = (_, { message }) => ({ outcome: { kind: "Cancelled", message } });
-export const timeOut: Move<"TIMEOUT"> = (_, { message }) => ({ outcome: failure({ reason: "Timeout", message }) });
-export const pause: Move<"SAVED"> = (_, { snapshot }) => ({ outcome: { kind: "Paused", snapshot } });
-export const lose: Move<"RESUME"> = () => ({ outcome: executorRestarted });
-export const clearOutcome: Move<"FENCED"> = () => ({ outcome: undefined });
-export const fail: Move<"FAILED"> = (_, event) => ({ outcome: failure(event) });
-export const exitBadly: Move<"EXIT"> = (_, event) => ({ outcome: exitOutcome(event) });
+export const handBack: Update<"REFUSE"> = (_, { message }) => ({ outcome: { kind: "HandedBack", message } });
+export const cancel: Update<"CANCEL"> = (_, { message }) => ({ outcome: { kind: "Cancelled", message } });
+export const timeOut: Update<"TIMEOUT"> = (_, { message }) => ({ outcome: failure({ reason: "Timeout", message }) });
+export const pause: Update<"SAVED"> = (_, { snapshot }) => ({ outcome: { kind: "Paused", snapshot } });
+export const lose: Update<"RESUME"> = () => ({ outcome: executorRestarted });
+export const clearOutcome: Update<"FENCED"> = () => ({ outcome: undefined });
+export const fail: Update<"FAILED"> = (_, event) => ({ outcome: failure(event) });
+export const exitBadly: Update<"EXIT"> = (_, event) => ({ outcome: exitOutcome(event) });
 
-export const keepOutputs: Move<"COLLECTED"> = (_, { outputs }) => ({ outputs });
-export const succeed: Move<"COLLECTED"> = (_, { outputs }) => ({ outcome: success(outputs, []) });
-export const succeedWithArtifacts: Move<"UPLOADED"> = ({ outputs = {} }, { artifactRefs }) => ({
+export const keepOutputs: Update<"COLLECTED"> = (_, { outputs }) => ({ outputs });
+export const succeed: Update<"COLLECTED"> = (_, { outputs }) => ({ outcome: success(outputs, []) });
+export const succeedWithArtifacts: Update<"UPLOADED"> = ({ outputs = {} }, { artifactRefs }) => ({
   outcome: success(outputs, artifactRefs),
 });
 
 /** The program succeeded, but its results are invalid. */
-export const failToCollect: Move<"FAILED"> = (_, event) => ({ outcome: { ...failure(event), exitCode: 0 } });
-export const failToUpload: Move<"FAILED"> = ({ outputs = {} }, event) => ({
+export const failToCollect: Update<"FAILED"> = (_, event) => ({ outcome: { ...failure(event), exitCode: 0 } });
+export const failToUpload: Update<"FAILED"> = ({ outputs = {} }, event) => ({
   outcome: withOutputs({ ...failure(event), exitCode: 0 }, outputs),
 });
 
-export const salvage: Move<"COLLECTED"> = ({ outcome }, { outputs }) => ({ outcome: withOutputs(outcome, outputs) });
-export const failToSalvage: Move<"FAILED"> = ({ outcome }, { message }) => ({
+export const salvage: Update<"COLLECTED"> = ({ outcome }, { outputs }) => ({ outcome: withOutputs(outcome, outputs) });
+export const failToSalvage: Update<"FAILED"> = ({ outcome }, { message }) => ({
   outcome: withoutOutputs(outcome, message),
 });

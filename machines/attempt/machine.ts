@@ -5,14 +5,14 @@ import { parseTime } from "#util/time.ts";
 import { flatten } from "../lib/flatten.ts";
 import type { MachineTypes } from "../lib/meta.ts";
 import { remember } from "../lib/write.ts";
-import * as moves from "./context.ts";
+import * as updates from "./context.ts";
 import type { AttemptEffect, AttemptEvent } from "./events.ts";
 import { noOutcome, wasInterrupted } from "./outcome.ts";
 
 export type { AttemptEffect, AttemptEvent };
 
 const base = setup({
-  types: {} as MachineTypes<moves.AttemptContext, AttemptEvent, AttemptEffect>,
+  types: {} as MachineTypes<updates.AttemptContext, AttemptEvent, AttemptEffect>,
   actions: {
     claim: emit({ type: "claim" }),
     prepare: emit({ type: "prepare" }),
@@ -48,7 +48,7 @@ const discardOutcome = {
   meta: { writer: "agent" },
 } as const;
 
-const chart = base.createStateConfig({
+const statechart = base.createStateConfig({
   states: {
     Assigned: {
       description: "The Run is assigned to this Pod, and this agent process has not acted on it yet.",
@@ -61,13 +61,13 @@ const chart = base.createStateConfig({
         },
         REFUSE: {
           target: "Reporting",
-          actions: [remember(moves.handBack), "report"],
+          actions: [remember(updates.handBack), "report"],
           description: "The Pod is full or is not accepting new work, so the agent returns the Run to the scheduler.",
           meta: { writer: "agent", reason: "HandedBack" },
         },
         CANCEL: {
           target: "Reporting",
-          actions: [remember(moves.cancel), "report"],
+          actions: [remember(updates.cancel), "report"],
           description: "Termination was requested before the agent claimed the Run.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
@@ -89,7 +89,7 @@ const chart = base.createStateConfig({
           },
           {
             target: "Killing",
-            actions: [remember(moves.lose), "kill"],
+            actions: [remember(updates.lose), "kill"],
             description: "Both the agent and the executor restarted, so the outcome of the program is unknown.",
             meta: { writer: "agent", reason: "AttemptLost" },
           },
@@ -135,7 +135,7 @@ const chart = base.createStateConfig({
                 },
                 FAILED: {
                   target: "Reporting",
-                  actions: [remember(moves.fail), "report"],
+                  actions: [remember(updates.fail), "report"],
                   description: "The source, the workspace or a Secret is unavailable.",
                   meta: {
                     writer: "agent",
@@ -155,7 +155,7 @@ const chart = base.createStateConfig({
                 },
                 FAILED: {
                   target: "Reporting",
-                  actions: [remember(moves.fail), "report"],
+                  actions: [remember(updates.fail), "report"],
                   description:
                     "An artifact input or snapshot is missing, invalid or unsafe, or the artifact store is unavailable.",
                   meta: { writer: "agent", reason: ["ArtifactInputFailed", "ArtifactStoreUnavailable"] },
@@ -181,7 +181,7 @@ const chart = base.createStateConfig({
                   on: {
                     SAVED: {
                       target: "Killing",
-                      actions: [remember(moves.pause), "kill"],
+                      actions: [remember(updates.pause), "kill"],
                       description:
                         "The session's files are saved. The agent stops the remaining processes before it reports the pause, so a session never runs on two Pods.",
                       meta: { writer: "agent" },
@@ -196,7 +196,7 @@ const chart = base.createStateConfig({
                       },
                       {
                         target: "Salvaging",
-                        actions: [remember(moves.exitBadly), "collect"],
+                        actions: [remember(updates.exitBadly), "collect"],
                         description:
                           "The program exited with a non-zero code, so the attempt has failed. The agent reads any outputs that the program wrote.",
                         meta: { writer: "agent", reason: ["ExitNonZero", "OutOfMemory"] },
@@ -208,7 +208,7 @@ const chart = base.createStateConfig({
               on: {
                 FAILED: {
                   target: "Killing",
-                  actions: [remember(moves.fail), "kill"],
+                  actions: [remember(updates.fail), "kill"],
                   description:
                     "The program did not start or exceeded a limit, the executor lost track of it, or a chunk could not store its results. The agent first stops any remaining processes.",
                   meta: {
@@ -230,7 +230,7 @@ const chart = base.createStateConfig({
           on: {
             TIMEOUT: {
               target: "Killing",
-              actions: [remember(moves.timeOut), "kill"],
+              actions: [remember(updates.timeOut), "kill"],
               description: "The attempt exceeded spec.timeout. The agent first stops any work in progress.",
               meta: { writer: "agent", reason: "Timeout" },
             },
@@ -243,20 +243,20 @@ const chart = base.createStateConfig({
               {
                 guard: { type: "hasArtifacts", params: ({ event }) => event },
                 target: "Uploading",
-                actions: [remember(moves.keepOutputs), "upload"],
+                actions: [remember(updates.keepOutputs), "upload"],
                 description: "There are artifacts to store.",
                 meta: { writer: "agent" },
               },
               {
                 target: "Reporting",
-                actions: [remember(moves.succeed), "report"],
+                actions: [remember(updates.succeed), "report"],
                 description: "There are no artifacts to store.",
                 meta: { writer: "agent" },
               },
             ],
             FAILED: {
               target: "Reporting",
-              actions: [remember(moves.failToCollect), "report"],
+              actions: [remember(updates.failToCollect), "report"],
               description: "The outputs or artifacts are invalid or exceed a limit.",
               meta: { writer: "agent", reason: ["OutputsInvalid", "OutputsTooLarge", "ArtifactInvalid"] },
             },
@@ -267,13 +267,13 @@ const chart = base.createStateConfig({
           on: {
             UPLOADED: {
               target: "Reporting",
-              actions: [remember(moves.succeedWithArtifacts), "report"],
+              actions: [remember(updates.succeedWithArtifacts), "report"],
               description: "All artifacts are stored.",
               meta: { writer: "agent" },
             },
             FAILED: {
               target: "Reporting",
-              actions: [remember(moves.failToUpload), "report"],
+              actions: [remember(updates.failToUpload), "report"],
               description: "An artifact is invalid or exceeds a limit, or the artifact store did not respond in time.",
               meta: { writer: "agent", reason: ["ArtifactInvalid", "ArtifactStoreUnavailable"] },
             },
@@ -283,13 +283,13 @@ const chart = base.createStateConfig({
       on: {
         CANCEL: {
           target: "Killing",
-          actions: [remember(moves.cancel), "kill"],
+          actions: [remember(updates.cancel), "kill"],
           description: "Termination was requested. The agent first stops any work in progress.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
         FENCED: {
           target: "Killing",
-          actions: [remember(moves.clearOutcome), "kill"],
+          actions: [remember(updates.clearOutcome), "kill"],
           description:
             "The Run is no longer assigned to this Pod. The agent stops any work in progress and does not report a result.",
           meta: { writer: "agent" },
@@ -325,7 +325,7 @@ const chart = base.createStateConfig({
         ],
         FENCED: {
           guard: "hasOutcome",
-          actions: remember(moves.clearOutcome),
+          actions: remember(updates.clearOutcome),
           description: "The Run is no longer assigned to this Pod, so the agent will not report an outcome.",
           meta: { writer: "agent" },
         },
@@ -337,13 +337,13 @@ const chart = base.createStateConfig({
       on: {
         COLLECTED: {
           target: "Reporting",
-          actions: [remember(moves.salvage), "report"],
+          actions: [remember(updates.salvage), "report"],
           description: "The agent has read the outputs.",
           meta: { writer: "agent" },
         },
         FAILED: {
           target: "Reporting",
-          actions: [remember(moves.failToSalvage), "report"],
+          actions: [remember(updates.failToSalvage), "report"],
           description:
             "The outputs are invalid or exceed a limit. The status message mentions the problem, but the Run keeps its original failure reason.",
           meta: { writer: "agent" },
@@ -377,7 +377,7 @@ export const attemptMachine = base.createMachine({
     "One attempt of a Run, as tracked by the agent in its Pod. The agent reports the outcome only after all processes of the attempt have exited.",
   context: {},
   initial: "Assigned",
-  states: flatten(chart),
+  states: flatten(statechart),
 });
 
 export type AttemptSnapshot = SnapshotFrom<typeof attemptMachine>;

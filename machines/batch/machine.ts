@@ -3,7 +3,7 @@ import { BatchStatus } from "#api/kinds/batch.ts";
 import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
-import * as moves from "./status.ts";
+import * as updates from "./status.ts";
 
 /** The controller sends every event. `now` is milliseconds since the epoch. */
 export type BatchEvent =
@@ -13,7 +13,7 @@ export type BatchEvent =
   | { type: "CANCELLED"; message: string }
   /** The Runtime no longer has the artifact store that holds the results. */
   | { type: "STORE_CHANGED"; message: string }
-  | ({ type: "CHUNKS_FAILED" } & moves.ChunkFailures)
+  | ({ type: "CHUNKS_FAILED" } & updates.ChunkFailures)
   /** The Batch has `spec.maxFailedIndexes`. */
   | { type: "FAILURES_SEEN"; failed: number; maxFailedIndexes: number }
   | ({ type: "SPEC_SEEN"; now: number } & Requested);
@@ -38,14 +38,14 @@ const areDone = ({ pending, activeChunks, storeWork }: Items): boolean =>
   pending === 0 && activeChunks === 0 && storeWork === undefined;
 
 const base = setup({
-  types: {} as StoredTypes<moves.BatchFields, BatchEvent>,
+  types: {} as StoredTypes<updates.BatchFields, BatchEvent>,
   guards: {
     /** Every item has succeeded, no chunk is active, and nothing is left to list or combine. */
     allSucceeded: (_, items: Items) => areDone(items) && items.failed === 0,
     /** Every item has a result, no chunk is active, and nothing is left to list or combine. */
     allFinished: (_, items: Items) => areDone(items),
     /** Every other chunk would fail in the same way, or more than spec.backoffLimit chunks failed in a row. */
-    isNotRetryable: (_, failures: moves.ChunkFailures) => moves.fatalFailure(failures) !== undefined,
+    isNotRetryable: (_, failures: updates.ChunkFailures) => updates.fatalFailure(failures) !== undefined,
     /** More than spec.maxFailedIndexes items have failed. */
     tooManyFailed: (_, items: { failed: number; maxFailedIndexes: number }) => items.failed > items.maxFailedIndexes,
     /** The Batch or its WorkflowRun is suspended. */
@@ -67,27 +67,27 @@ const stops = base.createStateConfig({
   on: {
     CANCELLED: {
       target: "Stopping",
-      actions: write(moves.stop, { reason: "Cancelled" }),
+      actions: write(updates.stop, { reason: "Cancelled" }),
       description: "The Batch was cancelled, or its WorkflowRun is stopping.",
       meta: { writer: "controller", reason: "Cancelled" },
     },
     STORE_CHANGED: {
       target: "Stopping",
-      actions: write(moves.stop, { reason: "ResultStoreChanged" }),
+      actions: write(updates.stop, { reason: "ResultStoreChanged" }),
       description: "The Runtime's artifact store has changed, and all results must be in one store.",
       meta: { writer: "controller", reason: "ResultStoreChanged" },
     },
     CHUNKS_FAILED: {
       guard: { type: "isNotRetryable", params: ({ event }) => event },
       target: "Stopping",
-      actions: write(moves.stopForChunk),
+      actions: write(updates.stopForChunk),
       description: "The chunks cannot run.",
       meta: { writer: "controller", reason: "ChunkFailed" },
     },
     FAILURES_SEEN: {
       guard: { type: "tooManyFailed", params: ({ event }) => event },
       target: "Stopping",
-      actions: write(moves.stopForItems),
+      actions: write(updates.stopForItems),
       description: "More than spec.maxFailedIndexes items have failed.",
       meta: { writer: "controller", reason: "MaxFailedIndexesExceeded" },
     },
@@ -99,7 +99,7 @@ const retry = base.createStateConfig({
     SPEC_SEEN: {
       guard: { type: "retryAllowed", params: ({ event }) => event },
       target: "Running",
-      actions: write(moves.begin),
+      actions: write(updates.begin),
       description:
         "spec.attempts or a Retry of the WorkflowRun allows another attempt, which runs only the items that failed or did not finish.",
       meta: { writer: "controller", reopens: true },
@@ -119,7 +119,7 @@ export const batchMachine = base.createMachine({
       on: {
         CREATED: {
           target: "Running",
-          actions: write(moves.begin),
+          actions: write(updates.begin),
           description: "The first attempt begins.",
           meta: { writer: "controller" },
         },
@@ -133,14 +133,14 @@ export const batchMachine = base.createMachine({
           {
             guard: { type: "allSucceeded", params: ({ event }) => event },
             target: "Succeeded",
-            actions: write(moves.succeed),
+            actions: write(updates.succeed),
             description: "Every item succeeded.",
             meta: { writer: "controller", reason: "CompletionsReached" },
           },
           {
             guard: { type: "allFinished", params: ({ event }) => event },
             target: "Failed",
-            actions: write(moves.failItems),
+            actions: write(updates.failItems),
             description: "Every item has a result, and some items failed.",
             meta: { writer: "controller", reason: "FailedIndexes" },
           },
@@ -178,13 +178,13 @@ export const batchMachine = base.createMachine({
           {
             guard: "wasCancelled",
             target: "Cancelled",
-            actions: write(moves.end),
+            actions: write(updates.end),
             description: "The last chunk of a cancelled Batch has ended.",
             meta: { writer: "controller", reason: "Cancelled" },
           },
           {
             target: "Failed",
-            actions: write(moves.end),
+            actions: write(updates.end),
             description: "The last chunk has ended after a failure.",
             meta: { writer: "controller", reason: ["MaxFailedIndexesExceeded", "ChunkFailed", "ResultStoreChanged"] },
           },

@@ -3,7 +3,7 @@ import { FunctionStatus } from "#api/kinds/function.ts";
 import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
-import * as moves from "./status.ts";
+import * as updates from "./status.ts";
 
 /** The controller sends every event. `now` is milliseconds since the epoch. */
 export type FunctionEvent =
@@ -15,24 +15,25 @@ export type FunctionEvent =
   | { type: "FINALIZER_LEFT"; unfinished: number };
 
 /** The replicas of the latest revision, and the number of older replicas that accept calls. */
-interface Rollout extends moves.Replicas {
+interface Rollout extends updates.Replicas {
   readonly oldServing: number;
 }
 
 export type FunctionEffect = { type: "removeFinalizer" };
 
 const base = setup({
-  types: {} as StoredTypes<moves.FunctionFields, FunctionEvent, FunctionEffect>,
+  types: {} as StoredTypes<updates.FunctionFields, FunctionEvent, FunctionEffect>,
   actions: { removeFinalizer: emit({ type: "removeFinalizer" }) },
   guards: {
     /** The template differs from the latest revision. */
     isNew: ({ context }, { hash }: { hash: string }) => context.status.revisions?.at(-1)?.hash !== hash,
     /** A replica of the latest revision failed, too few are ready, and no later replica has loaded. */
-    newReplicaFailed: ({ context }, replicas: Rollout) => moves.isFailing(context.status.revisions?.at(-1), replicas),
+    newReplicaFailed: ({ context }, replicas: Rollout) => updates.isFailing(context.status.revisions?.at(-1), replicas),
     /** A replica of the latest revision has loaded since the failure, or all desired replicas are ready. */
-    newReplicaLoaded: ({ context }, replicas: Rollout) => !moves.isFailing(context.status.revisions?.at(-1), replicas),
+    newReplicaLoaded: ({ context }, replicas: Rollout) =>
+      !updates.isFailing(context.status.revisions?.at(-1), replicas),
     /** All desired replicas of the latest revision are ready (at least one), and no older replica accepts calls. */
-    allNewReadyAndNoOldServing: (_, replicas: Rollout) => moves.areAllReady(replicas) && replicas.oldServing === 0,
+    allNewReadyAndNoOldServing: (_, replicas: Rollout) => updates.areAllReady(replicas) && replicas.oldServing === 0,
     /** Every replica has finished its calls. */
     allReplicasFinished: (_, { unfinished }: { unfinished: number }) => unfinished === 0,
   },
@@ -61,7 +62,7 @@ export const functionMachine = base.createMachine({
         DELETED: terminate,
         TEMPLATE_SEEN: {
           target: "Progressing",
-          actions: write(moves.revise),
+          actions: write(updates.revise),
           description: "The template is stored as the first revision.",
           meta: { writer: "controller", reason: "RollingOut" },
         },
@@ -73,7 +74,7 @@ export const functionMachine = base.createMachine({
         DELETED: terminate,
         TEMPLATE_SEEN: {
           guard: { type: "isNew", params: ({ event }) => event },
-          actions: write(moves.revise),
+          actions: write(updates.revise),
           description: "The template changed again. The new revision replaces the unfinished one.",
           meta: { writer: "controller", reason: "RollingOut" },
         },
@@ -87,7 +88,7 @@ export const functionMachine = base.createMachine({
           {
             guard: { type: "allNewReadyAndNoOldServing", params: ({ event }) => event },
             target: "Deployed",
-            actions: write(moves.complete),
+            actions: write(updates.complete),
             description: "All replicas of the latest revision have loaded, and no older replica accepts calls.",
             meta: { writer: "controller", reason: "Deployed" },
           },
@@ -102,7 +103,7 @@ export const functionMachine = base.createMachine({
         TEMPLATE_SEEN: {
           guard: { type: "isNew", params: ({ event }) => event },
           target: "Progressing",
-          actions: write(moves.revise),
+          actions: write(updates.revise),
           description: "The template changed, or was rolled back.",
           meta: { writer: "controller", reason: "RollingOut" },
         },
@@ -116,7 +117,7 @@ export const functionMachine = base.createMachine({
         TEMPLATE_SEEN: {
           guard: { type: "isNew", params: ({ event }) => event },
           target: "Progressing",
-          actions: write(moves.revise),
+          actions: write(updates.revise),
           description: "The template was corrected, or was rolled back.",
           meta: { writer: "controller", reason: "RollingOut" },
         },

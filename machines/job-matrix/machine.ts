@@ -4,8 +4,8 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { parseTime } from "#util/time.ts";
 import type { StopRequest } from "../job/cancel.ts";
 import { newJob } from "../job/machine.ts";
-import { awaitsNeeds, failsByIf, finished, type JobTurnEvent, needsGuards, skipsByIf } from "../job/start.ts";
-import * as moves from "../job/status.ts";
+import { awaitsNeeds, type CommonJobEvent, failsByIf, finished, needsGuards, skipsByIf } from "../job/start.ts";
+import * as updates from "../job/status.ts";
 import { withParent } from "../lib/flatten.ts";
 import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
@@ -21,7 +21,7 @@ export type InstanceFailedReason = (typeof instanceFailedReasons)[number];
 
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type JobMatrixEvent =
-  | JobTurnEvent
+  | CommonJobEvent
   /** The matrix is known. `former` lists instances that are no longer in it. */
   | { type: "MATRIX_RESOLVED"; instances: number; former?: FormerInstance[]; now: number }
   /** The statuses of the instances. */
@@ -35,7 +35,7 @@ interface Instances {
   /** The merged outputs, once all instances have finished. Absent if they do not fit into the status. */
   readonly outputs?: Record<string, string>;
   /** Why the workflow is stopping. */
-  readonly ending?: { readonly reason: moves.JobCancelReason; readonly message: string };
+  readonly ending?: { readonly reason: updates.JobCancelReason; readonly message: string };
   readonly now: number;
 }
 
@@ -64,24 +64,24 @@ function firstFailed(
     .toSorted(([, a], [, b]) => when(a) - when(b))[0];
 }
 
-function fail(fields: moves.JobFields, seen: Instances): moves.JobFields {
-  const failed = firstFailed(seen.instances) ?? seen.instances.find(([, status]) => failsRun(status));
+function fail(fields: updates.JobFields, event: Instances): updates.JobFields {
+  const failed = firstFailed(event.instances) ?? event.instances.find(([, status]) => failsRun(status));
   if (failed === undefined) {
     const message = "the outputs would exceed the size limit of the WorkflowRun's status";
-    return moves.close(fields, { reason: "StatusTooLarge", message, now: seen.now });
+    return updates.close(fields, { reason: "StatusTooLarge", message, now: event.now });
   }
   const [id, instance] = failed;
   const reason = instanceFailedReasons.find((each) => each === instance.reason) ?? "JobFailed";
-  return moves.close(fields, { ...seen, reason, message: notSucceeded(`job ${id}`, instance) });
+  return updates.close(fields, { ...event, reason, message: notSucceeded(`job ${id}`, instance) });
 }
 
-function cancel(fields: moves.JobFields, seen: Instances): moves.JobFields {
-  return moves.stopped({ ...fields, ...seen.ending }, seen);
+function cancel(fields: updates.JobFields, event: Instances): updates.JobFields {
+  return updates.stopped({ ...fields, ...event.ending }, event);
 }
 
 /** The lifecycle of a matrix job. Its instances are separate entries in `status.jobs`. */
 export const jobMatrixMachine = setup({
-  types: {} as StoredTypes<moves.JobFields, JobMatrixEvent, JobMatrixEffect>,
+  types: {} as StoredTypes<updates.JobFields, JobMatrixEvent, JobMatrixEffect>,
   actions: {
     cancelInstances: emit((_, event: Instances): JobMatrixEffect => {
       const message = `job ${failFastTrigger(event)?.[0]} failed, so fail-fast cancelled the other instances`;
@@ -114,10 +114,10 @@ export const jobMatrixMachine = setup({
       on: {
         ...awaitsNeeds,
         IF_EVALUATED: [...skipsByIf, failsByIf],
-        CANNOT_START: failsToStart(moves.close),
+        CANNOT_START: failsToStart(updates.close),
         MATRIX_RESOLVED: {
           target: "Running",
-          actions: write(moves.expand),
+          actions: write(updates.expand),
           description: "The job's dependencies are satisfied. Its instances are added to the status.",
           meta: { writer: "controller" },
         },
@@ -143,7 +143,7 @@ export const jobMatrixMachine = setup({
             target: "Cancelled",
             actions: write(cancel),
             description: "The instances have finished because the workflow is stopping.",
-            meta: { writer: "controller", reason: moves.jobCancelReasons },
+            meta: { writer: "controller", reason: updates.jobCancelReasons },
           },
           {
             guard: { type: "anInstanceOrOutputFailed", params: ({ event }) => event },
@@ -154,7 +154,7 @@ export const jobMatrixMachine = setup({
           },
           {
             target: "Succeeded",
-            actions: write(moves.succeed),
+            actions: write(updates.succeed),
             description: "Every instance succeeded. Their outputs are merged.",
             meta: { writer: "controller" },
           },

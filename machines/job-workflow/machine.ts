@@ -8,17 +8,17 @@ import {
   awaitsGroup,
   awaitsNeeds,
   awaitsSlot,
+  type CommonJobEvent,
   failsByIf,
   finished,
   hasAttemptsLeft,
-  type JobTurnEvent,
   type JoinGroup,
   needsGuards,
   type QueueEvent,
   queueGuards,
   skipsByIf,
 } from "../job/start.ts";
-import * as moves from "../job/status.ts";
+import * as updates from "../job/status.ts";
 import { type InstanceFailedReason, instanceFailedReasons } from "../job-matrix/machine.ts";
 import { withParent } from "../lib/flatten.ts";
 import type { StoredTypes } from "../lib/meta.ts";
@@ -38,7 +38,7 @@ export interface ChildProgress {
 
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type JobWorkflowEvent =
-  | JobTurnEvent
+  | CommonJobEvent
   | QueueEvent
   /** The values that the job passes to its child are known. */
   | { type: "INPUTS_RESOLVED"; now: number }
@@ -48,16 +48,16 @@ export type JobWorkflowEvent =
   | ({ type: "DUE"; now: number } & ChildName)
   /** The child exists. */
   | ({ type: "CHILD_SEEN" } & ChildProgress)
-  | ({ type: "CHILD_SUCCEEDED" } & moves.End)
+  | ({ type: "CHILD_SUCCEEDED" } & updates.End)
   /** `continued` is true if `continue-on-error` prevents the failure from failing the run. */
   | ({
       type: "CHILD_FAILED";
       reason: InstanceFailedReason;
       message: string;
-    } & moves.End &
-      moves.RetryFacts)
+    } & updates.End &
+      updates.RetryFacts)
   /** The child finished after it was no longer needed. */
-  | ({ type: "CHILD_ENDED" } & moves.End)
+  | ({ type: "CHILD_ENDED" } & updates.End)
   | AbsenceEvent<ChildName>;
 
 export type JobWorkflowEffect =
@@ -65,12 +65,12 @@ export type JobWorkflowEffect =
   { type: "createChild"; name: string };
 
 /** Queues the job once everything that it needs is available. */
-function queue(fields: moves.JobFields): moves.JobFields {
+function queue(fields: updates.JobFields): updates.JobFields {
   return { ...fields, attempt: fields.attempt ?? 1 };
 }
 
 /** Reports that the job is waiting for its Runtime. */
-function awaitRuntime(fields: moves.JobFields, { message }: { message: string }): moves.JobFields {
+function awaitRuntime(fields: updates.JobFields, { message }: { message: string }): updates.JobFields {
   return { ...fields, reason: "RuntimeNotFound", message: clip(message) };
 }
 
@@ -78,18 +78,18 @@ const nameIn = (child: ChildName): ChildName =>
   "batchName" in child ? { batchName: child.batchName } : { workflowRunName: child.workflowRunName };
 
 /** Records which child is to be created. */
-function order(fields: moves.JobFields, child: ChildName): moves.JobFields {
+function order(fields: updates.JobFields, child: ChildName): updates.JobFields {
   const { reason: _reason, message: _message, nextAttemptTime: _time, ...rest } = fields;
   return { ...rest, ...nameIn(child) };
 }
 
 /** Records a new name for the child, because the previous name was taken. */
-function rename(fields: moves.JobFields, child: ChildName): moves.JobFields {
-  return { ...moves.renameWorkspace(fields), ...nameIn(child) };
+function rename(fields: updates.JobFields, child: ChildName): updates.JobFields {
+  return { ...updates.renameWorkspace(fields), ...nameIn(child) };
 }
 
 /** Records that the child exists, and what it is waiting for. */
-function see(fields: moves.JobFields, { startTime, wait }: ChildProgress): moves.JobFields {
+function see(fields: updates.JobFields, { startTime, wait }: ChildProgress): updates.JobFields {
   const { reason: _reason, message: _message, ...rest } = fields;
   return { startTime, ...rest, ...wait };
 }
@@ -98,14 +98,14 @@ const child = followsChild({
   nameOf: ({ workflowRunName, batchName }) => (batchName ? `Batch ${batchName}` : `WorkflowRun ${workflowRunName}`),
   create: "createChild",
   rename,
-  succeed: moves.succeed,
-  fail: moves.close,
+  succeed: updates.succeed,
+  fail: updates.close,
   failReasons: instanceFailedReasons,
 });
 
 /** The lifecycle of a job that calls a reusable Workflow or runs a Batch. It creates one child and follows it until it ends. */
 export const jobWorkflowMachine = setup({
-  types: {} as StoredTypes<moves.JobFields, JobWorkflowEvent, JobWorkflowEffect | JoinGroup>,
+  types: {} as StoredTypes<updates.JobFields, JobWorkflowEvent, JobWorkflowEffect | JoinGroup>,
   actions: {
     joinGroup: emit({ type: "joinGroup" }),
     createChild: emit(({ context }) => ({
@@ -118,7 +118,7 @@ export const jobWorkflowMachine = setup({
     ...needsGuards,
     ...queueGuards,
     /** `retry` allows another attempt, and the work was not rejected, stopped or replaced. */
-    hasAttemptsLeft: ({ context }, end: moves.RetryFacts) => hasAttemptsLeft(context.status, end),
+    hasAttemptsLeft: ({ context }, end: updates.RetryFacts) => hasAttemptsLeft(context.status, end),
     /** The status already reports the missing Runtime. */
     isAlreadyReported: ({ context }) => context.status.reason === "RuntimeNotFound",
     /** The child is not recorded as existing yet, or its reason for waiting has changed. */
@@ -138,7 +138,7 @@ export const jobWorkflowMachine = setup({
         ...awaitsNeeds,
         IF_EVALUATED: [...skipsByIf, failsByIf],
         GROUP_NOT_HELD: awaitsGroup,
-        CANNOT_START: failsToStart(moves.close),
+        CANNOT_START: failsToStart(updates.close),
         INPUTS_RESOLVED: {
           target: "Queued",
           actions: write(queue),
@@ -191,9 +191,9 @@ export const jobWorkflowMachine = setup({
         NAME_TAKEN: child.NAME_TAKEN,
         CANCEL: {
           target: "Stopping",
-          ...unlessCleanupJob(moves.stop),
+          ...unlessCleanupJob(updates.stop),
           description: "The workflow is stopping, and the child stops with it.",
-          meta: { writer: "controller", reason: moves.jobCancelReasons },
+          meta: { writer: "controller", reason: updates.jobCancelReasons },
         },
         CHILD_REFUSED: child.CHILD_REFUSED,
         CHILD_MISSING: child.CHILD_MISSING,
@@ -210,15 +210,15 @@ export const jobWorkflowMachine = setup({
       on: {
         CHILD_ENDED: {
           target: "Cancelled",
-          actions: write(moves.stopped),
+          actions: write(updates.stopped),
           description: "The child has finished, with any outcome.",
-          meta: { writer: "controller", reason: moves.jobCancelReasons },
+          meta: { writer: "controller", reason: updates.jobCancelReasons },
         },
         CHILD_MISSING: {
           target: "Cancelled",
-          actions: write(moves.stopped),
+          actions: write(updates.stopped),
           description: "There is no child to stop.",
-          meta: { writer: "controller", reason: moves.jobCancelReasons },
+          meta: { writer: "controller", reason: updates.jobCancelReasons },
         },
       },
     },

@@ -1,10 +1,10 @@
 import { write } from "../lib/write.ts";
 import { cleanupMs } from "../work/cleanup.ts";
-import { facts, type IfResult, type Move, type Why } from "../work/start.ts";
-import * as moves from "./status.ts";
+import { facts, type IfResult, type Update, type Why } from "../work/start.ts";
+import * as updates from "./status.ts";
 
 export interface StopRequest {
-  readonly reason: moves.JobCancelReason;
+  readonly reason: updates.JobCancelReason;
   readonly message: string;
 }
 
@@ -20,29 +20,29 @@ export interface CancelFacts extends StopRequest, Partial<Pick<IfResult, "checks
 }
 
 type Cancel = CancelFacts & { readonly now: number };
-type Stop = Move<moves.JobFields, Why<moves.JobCancelReason>>;
+type Stop = Update<updates.JobFields, Why<updates.JobCancelReason>>;
 
 /** Returns the request that applies to a waiting job. The value of `if` counts only once the dependencies have finished. */
-function requestWhileWaiting(seen: CancelFacts): StopRequest | undefined {
-  const isExcludedByStop = seen.trueWithoutStop && seen.value === false;
-  const hasTime = (seen.cleanupUsedMs ?? 0) < cleanupMs;
-  return seen.allowsCleanup && seen.checksStatus && !isExcludedByStop && hasTime ? seen.otherRequest : seen;
+function requestWhileWaiting(event: CancelFacts): StopRequest | undefined {
+  const isExcludedByStop = event.trueWithoutStop && event.value === false;
+  const hasTime = (event.cleanupUsedMs ?? 0) < cleanupMs;
+  return event.allowsCleanup && event.checksStatus && !isExcludedByStop && hasTime ? event.otherRequest : event;
 }
 
 /** Returns the request that applies to a job that has left Waiting. */
-export function requestOnceReady(seen: CancelFacts | undefined): StopRequest | undefined {
-  return seen?.value ? requestWhileWaiting(seen) : seen;
+export function requestOnceReady(event: CancelFacts | undefined): StopRequest | undefined {
+  return event?.value ? requestWhileWaiting(event) : event;
 }
 
 export const cancelGuards = {
   /** A request allows no more cleanup, `if` has no status function such as `always()`, or the stop has made `if` false. */
-  cannotBeCleanupJob: (_: unknown, seen: Cancel) => requestWhileWaiting(seen) !== undefined,
+  cannotBeCleanupJob: (_: unknown, event: Cancel) => requestWhileWaiting(event) !== undefined,
   /** A request allows no more cleanup, `if` has no status function, or `if` is no longer true. */
-  isNotCleanupJob: (_: unknown, seen: Cancel) => requestOnceReady(seen) !== undefined,
+  isNotCleanupJob: (_: unknown, event: Cancel) => requestOnceReady(event) !== undefined,
 };
 
-function withRequest(stop: Stop, select: typeof requestWhileWaiting): Move<moves.JobFields, Cancel> {
-  return (fields, seen) => stop(fields, { ...seen, ...select(seen) });
+function withRequest(stop: Stop, select: typeof requestWhileWaiting): Update<updates.JobFields, Cancel> {
+  return (fields, event) => stop(fields, { ...event, ...select(event) });
 }
 
 /** Returns the guard and the action of CANCEL for a job that has left Waiting. */
@@ -56,28 +56,28 @@ export function unlessCleanupJob(stop: Stop) {
 export const skipsWaiting = {
   guard: { type: "cannotBeCleanupJob", params: facts<Cancel> },
   target: "Skipped",
-  actions: write(withRequest(moves.end, requestWhileWaiting)),
+  actions: write(withRequest(updates.end, requestWhileWaiting)),
   description:
     "The workflow or the matrix began to stop before the job could start. A cleanup job survives a Stop or a timeout.",
-  meta: { writer: "controller", reason: moves.jobCancelReasons },
+  meta: { writer: "controller", reason: updates.jobCancelReasons },
 } as const;
 
 export const queuedCancelGuards = {
   /** The job must stop, and it has already made an attempt or its concurrency group has replaced it. */
-  cancelledAfterItsTurn({ context }: { readonly context: { readonly status: moves.JobFields } }, seen: Cancel) {
-    const request = requestOnceReady(seen);
-    return request !== undefined && (moves.attemptsMade(context.status) > 1 || request.reason === "Superseded");
+  cancelledAfterItsTurn({ context }: { readonly context: { readonly status: updates.JobFields } }, event: Cancel) {
+    const request = requestOnceReady(event);
+    return request !== undefined && (updates.attemptsMade(context.status) > 1 || request.reason === "Superseded");
   },
 };
 
 /** The branches of CANCEL for a queued job. */
 export const endsQueued = [
   {
-    ...unlessCleanupJob(moves.end),
+    ...unlessCleanupJob(updates.end),
     guard: { type: "cancelledAfterItsTurn", params: facts<Cancel> },
     target: "Cancelled",
     description: "The job was stopped between two attempts, or a newer member of its concurrency group replaced it.",
-    meta: { writer: "controller", reason: moves.jobCancelReasons },
+    meta: { writer: "controller", reason: updates.jobCancelReasons },
   },
-  { ...skipsWaiting, ...unlessCleanupJob(moves.end) },
+  { ...skipsWaiting, ...unlessCleanupJob(updates.end) },
 ] as const;

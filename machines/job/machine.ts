@@ -8,17 +8,17 @@ import { pausesCleanup } from "../work/cleanup.ts";
 import { failsToStart } from "../work/start.ts";
 import { endsQueued, unlessCleanupJob } from "./cancel.ts";
 import { repeat, repeatStopped } from "./retry.ts";
-import { charts } from "./setup.ts";
+import { jobSetup } from "./setup.ts";
 import { awaitsGroup, awaitsNeeds, awaitsSlot, failsByIf, finished, skipsByIf } from "./start.ts";
-import * as moves from "./status.ts";
+import * as updates from "./status.ts";
 import { whileQueued, whileRunning } from "./workspace.ts";
 
 export type { JobEffect, JobEvent } from "./setup.ts";
 
-const steps = followsSteps({ succeed: moves.succeed, fail: moves.close });
+const steps = followsSteps({ succeed: updates.succeed, fail: updates.close });
 
 /** The lifecycle of a job with steps. Its phase is derived from their phases. */
-export const jobMachine = charts.createMachine({
+export const jobMachine = jobSetup.createMachine({
   id: "job",
   description:
     "A job is a sequence of steps that share one workspace. The job's phase is derived from the phases of its steps.",
@@ -44,10 +44,10 @@ export const jobMachine = charts.createMachine({
           description: "The job lets the started jobs finish first. It has no workspace yet.",
           meta: { writer: "controller" },
         },
-        CANNOT_START: failsToStart(moves.close),
+        CANNOT_START: failsToStart(updates.close),
         INPUTS_RESOLVED: {
           target: "Queued",
-          actions: [write(moves.ready), "createWorkspace"],
+          actions: [write(updates.ready), "createWorkspace"],
           description:
             "The job's dependencies are satisfied. Its steps are added to the status, and its workspace is created.",
           meta: { writer: "controller" },
@@ -63,7 +63,7 @@ export const jobMachine = charts.createMachine({
         SLOTS_SEEN: awaitsSlot,
         DUE: {
           target: "Running",
-          actions: write(moves.start),
+          actions: write(updates.start),
           description: "The job has a free slot under spec.parallelism, so its first step can start.",
           meta: { writer: "controller" },
         },
@@ -76,13 +76,13 @@ export const jobMachine = charts.createMachine({
           {
             guard: { type: "aGateIsWaiting", params: ({ event }) => event },
             target: "Suspended",
-            actions: write(moves.followSteps),
+            actions: write(updates.followSteps),
             description: "A gate has started waiting. The artifacts of the steps that succeeded are recorded.",
             meta: { writer: "controller", reason: "WaitsForResume" },
           },
           {
             guard: { type: "stepsChanged", params: ({ event }) => event },
-            actions: write(moves.followSteps),
+            actions: write(updates.followSteps),
             description:
               "The status of a step changed. If the step succeeded, its artifacts are recorded and replace earlier artifacts with the same name.",
             meta: { writer: "controller" },
@@ -100,13 +100,13 @@ export const jobMachine = charts.createMachine({
         ],
         CANCEL: {
           target: "Stopping",
-          ...unlessCleanupJob(moves.askToEnd),
+          ...unlessCleanupJob(updates.askToEnd),
           description: "The workflow is stopping. The running step is asked to stop.",
-          meta: { writer: "controller", reason: moves.jobCancelReasons },
+          meta: { writer: "controller", reason: updates.jobCancelReasons },
         },
         TIME_OUT: {
           target: "Stopping",
-          actions: write(moves.askToEnd, { reason: "Timeout" }),
+          actions: write(updates.askToEnd, { reason: "Timeout" }),
           description: "The job exceeded its timeout. The running step is asked to stop.",
           meta: { writer: "controller", reason: "Timeout" },
         },
@@ -131,26 +131,26 @@ export const jobMachine = charts.createMachine({
         STEPS: {
           guard: { type: "stepsChanged", params: ({ event }) => event },
           target: "Running",
-          actions: write(moves.followSteps),
+          actions: write(updates.followSteps),
           description: "The gate is no longer waiting.",
           meta: { writer: "controller" },
         },
         CANCEL: {
           target: "Stopping",
-          ...unlessCleanupJob(moves.askToEnd),
+          ...unlessCleanupJob(updates.askToEnd),
           description: "The workflow is stopping. The gate is cancelled.",
-          meta: { writer: "controller", reason: moves.jobCancelReasons },
+          meta: { writer: "controller", reason: updates.jobCancelReasons },
         },
         TIME_OUT: {
           target: "Stopping",
-          actions: write(moves.askToEnd, { reason: "Timeout" }),
+          actions: write(updates.askToEnd, { reason: "Timeout" }),
           description: "The job exceeded its timeout. The gate is cancelled.",
           meta: { writer: "controller", reason: "Timeout" },
         },
         WORKSPACE_LOST: {
           guard: "aStepIsWaiting",
           target: "Stopping",
-          actions: write(moves.stop, { reason: "WorkspaceLost" }),
+          actions: write(updates.stop, { reason: "WorkspaceLost" }),
           description:
             "The workspace was lost, and a step after the gate needs its files. The job stops waiting for approval.",
           meta: { writer: "controller", reason: "WorkspaceLost" },
@@ -162,7 +162,7 @@ export const jobMachine = charts.createMachine({
       on: {
         STEPS: {
           guard: { type: "stepsChanged", params: ({ event }) => event },
-          actions: write(moves.setSteps),
+          actions: write(updates.setSteps),
           description:
             "A step has stopped as requested, or a cleanup step has started, changed status or been skipped.",
           meta: { writer: "controller" },
@@ -171,10 +171,10 @@ export const jobMachine = charts.createMachine({
           {
             guard: { type: "stoppedOnRequest", params: ({ event }) => event },
             target: "Cancelled",
-            actions: write(moves.stopped, { continued: false }),
+            actions: write(updates.stopped, { continued: false }),
             description:
               "The job has stopped at the workflow's request, and no running or cleanup steps remain. The other steps are skipped.",
-            meta: { writer: "controller", reason: moves.jobCancelReasons },
+            meta: { writer: "controller", reason: updates.jobCancelReasons },
           },
           {
             guard: { type: "stoppedWithAttemptsLeft", params: ({ event }) => event },
@@ -187,7 +187,7 @@ export const jobMachine = charts.createMachine({
           {
             guard: { type: "noStepIsActive", params: ({ event }) => event },
             target: "Failed",
-            actions: write(moves.stopped),
+            actions: write(updates.stopped),
             description: "The job could not continue, and no running or cleanup steps remain.",
             meta: {
               writer: "controller",
@@ -195,7 +195,7 @@ export const jobMachine = charts.createMachine({
             },
           },
         ],
-        SUSPENSION_SEEN: pausesCleanup<moves.JobFields>(),
+        SUSPENSION_SEEN: pausesCleanup<updates.JobFields>(),
       },
     },
     ...withParent("Finished", finished, {

@@ -7,14 +7,14 @@ import { type ChainEvent, chainGuards, hasFailed, hasStopped, type StepsFinished
 import { type CleanupFacts, cleanupGuards, type SuspensionEvent } from "../work/cleanup.ts";
 import { hasStepToStart, isActive, noStepEnded } from "../work/derive.ts";
 import {
+  type CommonJobEvent,
   hasAttemptsLeft,
-  type JobTurnEvent,
   type JoinGroup,
   needsGuards,
   type QueueEvent,
   queueGuards,
 } from "./start.ts";
-import * as moves from "./status.ts";
+import * as updates from "./status.ts";
 
 /**
  * The workflow-run controller sends every event. `now` is milliseconds since the epoch. `continued` is true if
@@ -22,7 +22,7 @@ import * as moves from "./status.ts";
  * outputs that have a value.
  */
 export type JobEvent =
-  | JobTurnEvent
+  | CommonJobEvent
   | QueueEvent
   /** Started jobs are waiting for the API server, or for a slot in this job's full Runtime. `backlog` is their number. */
   | { type: "BACKLOG_SEEN"; backlog: number; inGroup: boolean }
@@ -57,8 +57,8 @@ export type JobEffect =
   { type: "createWorkspace"; attempt: number; collision: number };
 
 /** The events, effects and guards of the job statechart. */
-export const charts = setup({
-  types: {} as StoredTypes<moves.JobFields, JobEvent, JobEffect | JoinGroup>,
+export const jobSetup = setup({
+  types: {} as StoredTypes<updates.JobFields, JobEvent, JobEffect | JoinGroup>,
   actions: {
     joinGroup: emit({ type: "joinGroup" }),
     createWorkspace: emit(({ context }) => ({
@@ -77,23 +77,23 @@ export const charts = setup({
       backlog >= maxBacklog && !inGroup,
     /** A step or an artifact differs from the stored status. */
     stepsChanged: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
-      moves.stepsChanged(context.status, event),
+      updates.stepsChanged(context.status, event),
     /** The steps differ from the stored status, and one of them is a waiting gate. */
     aGateIsWaiting: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
-      moves.stepsChanged(context.status, event) && event.steps.some(({ phase }) => phase === "Suspended"),
+      updates.stepsChanged(context.status, event) && event.steps.some(({ phase }) => phase === "Suspended"),
     /** No step is active or may still clean up, and the workflow asked the job to stop. */
     stoppedOnRequest: ({ context }, end: CleanupFacts) =>
-      hasStopped(context.status, end) && moves.isCancelReason(context.status.reason),
+      hasStopped(context.status, end) && updates.isCancelReason(context.status.reason),
     /** The run, or a run that called it, is suspended. */
     runIsSuspended: (_, { isSuspended }: { isSuspended: boolean }) => isSuspended,
     /** A step or an output has failed, `retry` allows another attempt, and nobody rejected or stopped the work. */
     failedWithAttemptsLeft: ({ context }, end: StepsFinished) =>
       hasFailed(context.status, end) && hasAttemptsLeft(context.status, end),
     /** The next step needs the lost files, `retry` allows another attempt, and nobody rejected or stopped the work. */
-    blockedWithAttemptsLeft: ({ context }, end: moves.RetryFacts) =>
+    blockedWithAttemptsLeft: ({ context }, end: updates.RetryFacts) =>
       hasStepToStart(context.status.steps ?? []) && hasAttemptsLeft(context.status, end),
     /** No step is active or may still clean up, `retry` allows another attempt, and nobody rejected or stopped the work. */
-    stoppedWithAttemptsLeft: ({ context }, end: CleanupFacts & moves.RetryFacts) =>
+    stoppedWithAttemptsLeft: ({ context }, end: CleanupFacts & updates.RetryFacts) =>
       hasStopped(context.status, end) && hasAttemptsLeft(context.status, end),
     /** A step has yet to start. */
     aStepIsWaiting: ({ context }) => (context.status.steps ?? []).some(({ phase }) => phase === "Waiting"),

@@ -7,7 +7,7 @@ import type { CannotStartReason } from "../step/status.ts";
 import { wasInterrupted } from "../work/derive.ts";
 import { facts, type IfResult, ifGuards } from "../work/start.ts";
 import { type CancelFacts, cancelGuards, queuedCancelGuards, skipsWaiting } from "./cancel.ts";
-import * as moves from "./status.ts";
+import * as updates from "./status.ts";
 
 interface Needs {
   /** The phases of the direct and indirect dependencies. */
@@ -30,31 +30,31 @@ export interface Slots {
   readonly jobs: { readonly running: number; readonly limit?: number | undefined };
   readonly instances?: { readonly running: number; readonly limit: number } | undefined;
   readonly isSuspended: boolean;
-  /** The run has to end, and is notified later in this pass. */
+  /** The run has to end, and is notified later in this reconcile. */
   readonly isAboutToEnd: boolean;
 }
 
-type SlotsSeen = Slots & { readonly isBackingOff: boolean };
+type SlotFacts = Slots & { readonly isBackingOff: boolean };
 
 /** The events of every kind of job. */
-export type JobTurnEvent =
+export type CommonJobEvent =
   /** The run, the matrix or the concurrency group asks the job to stop. */
   | ({ type: "CANCEL"; now: number } & CancelFacts)
   /** The phases of the direct and indirect dependencies. */
   | ({ type: "NEEDS_SEEN" } & Needs)
   /** The value of `if`, and the results of the job's dependencies. */
   | ({ type: "IF_EVALUATED" } & JobIf)
-  /** An expression or artifact that the job needs has no value, or the job has lost its turn in its concurrency group. */
+  /** An expression or artifact that the job needs has no value, or the job was displaced in its concurrency group. */
   | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number }
   /** A Retry WorkflowAction has selected the job. */
-  | ({ type: "RETRY_REQUESTED" } & moves.Reopening);
+  | ({ type: "RETRY_REQUESTED" } & updates.Reopening);
 
 /** The events of a job that occupies a slot. */
 export type QueueEvent =
   /** The job has a concurrency group, and does not hold it. */
   | { type: "GROUP_NOT_HELD" }
   /** The number of running jobs and instances, and their limits. */
-  | ({ type: "SLOTS_SEEN" } & SlotsSeen);
+  | ({ type: "SLOTS_SEEN" } & SlotFacts);
 
 /** Join the job's concurrency group as soon as a slot is free. */
 export type JoinGroup = { type: "joinGroup" };
@@ -72,9 +72,9 @@ export function hasFreeSlot({ jobs, instances, isSuspended, isAboutToEnd }: Slot
 }
 
 /** Whether `retry` allows another attempt, and the work was not rejected, stopped or replaced. */
-export function hasAttemptsLeft(status: moves.JobFields, { retry, isEnding, noRetry }: moves.RetryFacts): boolean {
+export function hasAttemptsLeft(status: updates.JobFields, { retry, isEnding, noRetry }: updates.RetryFacts): boolean {
   if (isEnding || noRetry || wasInterrupted(status)) return false;
-  return retry !== undefined && moves.attemptsMade(status) < retry.attempts;
+  return retry !== undefined && updates.attemptsMade(status) < retry.attempts;
 }
 
 export const needsGuards = {
@@ -85,7 +85,7 @@ export const needsGuards = {
   /** A direct or indirect dependency has not finished. */
   aNeedIsUnfinished: (_: unknown, { needs }: Needs) => !needs.every(hasEnded),
   /** A direct or indirect dependency did not succeed, and `if` has no status function. */
-  unhandledFailureInNeeds: (_: unknown, seen: JobIf) => !seen.checksStatus && firstUnsuccessful(seen) !== undefined,
+  unhandledFailureInNeeds: (_: unknown, event: JobIf) => !event.checksStatus && firstUnsuccessful(event) !== undefined,
   /** The run excludes the job's platform or matrix values. */
   isLeftOut: (_: unknown, { leftOut }: JobIf) => leftOut !== undefined,
 };
@@ -93,20 +93,20 @@ export const needsGuards = {
 export const queueGuards = {
   ...queuedCancelGuards,
   /** A limit on parallel jobs is reached, the run is suspended or about to end, or the next attempt is not due yet. */
-  noSlotOrBackingOff: (_: unknown, seen: SlotsSeen) => !hasFreeSlot(seen) || seen.isBackingOff,
+  noSlotOrBackingOff: (_: unknown, event: SlotFacts) => !hasFreeSlot(event) || event.isBackingOff,
 };
 
 function leaveOut(
-  fields: moves.JobFields,
-  seen: { notSelected?: string; leftOut?: string; now: number },
-): moves.JobFields {
-  return moves.close(fields, { reason: "LeftOut", message: `${seen.notSelected ?? seen.leftOut}`, now: seen.now });
+  fields: updates.JobFields,
+  event: { notSelected?: string; leftOut?: string; now: number },
+): updates.JobFields {
+  return updates.close(fields, { reason: "LeftOut", message: `${event.notSelected ?? event.leftOut}`, now: event.now });
 }
 
-function skipAfterNeed(fields: moves.JobFields, seen: JobIf): moves.JobFields {
-  const need = firstUnsuccessful(seen);
+function skipAfterNeed(fields: updates.JobFields, event: JobIf): updates.JobFields {
+  const need = firstUnsuccessful(event);
   const message = `it depends on job ${need?.id}, which ended as ${need?.phase}`;
-  return moves.close(fields, { reason: "NeedsNotSucceeded", message, now: seen.now });
+  return updates.close(fields, { reason: "NeedsNotSucceeded", message, now: event.now });
 }
 
 /** The branches of IF_EVALUATED that skip the job. */
@@ -121,7 +121,7 @@ export const skipsByIf = [
   {
     guard: { type: "ifIsFalse", params: facts<JobIf> },
     target: "Skipped",
-    actions: write(moves.close, { reason: "ConditionNotMet" }),
+    actions: write(updates.close, { reason: "ConditionNotMet" }),
     description: "The `if` condition is false.",
     meta: { writer: "controller", reason: "ConditionNotMet" },
   },
@@ -137,7 +137,7 @@ export const skipsByIf = [
 export const failsByIf = {
   guard: { type: "ifIsInvalid", params: facts<JobIf> },
   target: "Failed",
-  actions: write(moves.close, { reason: "ExpressionFailed" }),
+  actions: write(updates.close, { reason: "ExpressionFailed" }),
   description: "The `if` condition cannot be evaluated.",
   meta: { writer: "controller", reason: "ExpressionFailed" },
 } as const;
@@ -169,7 +169,7 @@ export const awaitsGroup = {
 } as const;
 
 export const awaitsSlot = {
-  guard: { type: "noSlotOrBackingOff", params: facts<SlotsSeen> },
+  guard: { type: "noSlotOrBackingOff", params: facts<SlotFacts> },
   description:
     "The job waits for a slot under spec.parallelism and max-parallel, for a Resume, or for the time of its next attempt.",
   meta: { writer: "controller" },
@@ -181,7 +181,7 @@ export const finished = {
   on: {
     RETRY_REQUESTED: {
       target: "Waiting",
-      actions: write(moves.reopen),
+      actions: write(updates.reopen),
       description:
         "A Retry WorkflowAction selected the job. The attempt moves to the job's history, and the next attempt starts with new steps.",
       meta: { writer: "controller", reopens: true },

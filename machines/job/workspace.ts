@@ -1,42 +1,42 @@
 import { write } from "../lib/write.ts";
-import { charts } from "./setup.ts";
-import * as moves from "./status.ts";
+import { jobSetup } from "./setup.ts";
+import * as updates from "./status.ts";
 
 const replaceLost = {
-  actions: [write(moves.renameWorkspace), "createWorkspace"],
+  actions: [write(updates.renameWorkspace), "createWorkspace"],
   description: "The workspace's Pod was lost before any step ran on it. The job gets a new workspace.",
   meta: { writer: "controller" },
 } as const;
 
 const failAsLost = {
   target: "Failed",
-  actions: write(moves.end, { reason: "WorkspaceLost" }),
+  actions: write(updates.end, { reason: "WorkspaceLost" }),
   description: "The workspace was lost repeatedly before any step could run in it.",
   meta: { writer: "controller", reason: "WorkspaceLost" },
 } as const;
 
 const tryNextName = {
-  actions: [write(moves.renameWorkspace), "createWorkspace"],
+  actions: [write(updates.renameWorkspace), "createWorkspace"],
   description: "A workspace with another owner already has this name. The controller tries the next name.",
   meta: { writer: "controller" },
 } as const;
 
 const failWithoutName = {
   target: "Failed",
-  actions: write(moves.end, { reason: "NameCollision" }),
+  actions: write(updates.end, { reason: "NameCollision" }),
   description: "Every candidate name for the workspace is already taken.",
   meta: { writer: "controller", reason: "NameCollision" },
 } as const;
 
 const failAsRejected = {
   target: "Failed",
-  actions: write(moves.end),
+  actions: write(updates.end),
   description: "The API server rejected the job's workspace, or the job's dedicated Pod cannot start.",
   meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
 } as const;
 
 /** Transitions for a queued job whose workspace is lost, missing, rejected or owned by another object. No files exist yet. */
-export const whileQueued = charts.createStateConfig({
+export const whileQueued = jobSetup.createStateConfig({
   on: {
     EMPTY_WORKSPACE_LOST: [{ guard: "hasNamesLeft", ...replaceLost }, failAsLost],
     WORKSPACE_MISSING: {
@@ -51,14 +51,14 @@ export const whileQueued = charts.createStateConfig({
 }).on;
 
 /** The same cases for a running job. Files that a step has used cannot be recovered, and an active step is stopped first. */
-export const whileRunning = charts.createStateConfig({
+export const whileRunning = jobSetup.createStateConfig({
   on: {
     EMPTY_WORKSPACE_LOST: [
       { guard: "canReplaceWorkspace", ...replaceLost },
       {
         guard: "onlyFirstStepIsActive",
         target: "Stopping",
-        actions: write(moves.stop, { reason: "WorkspaceLost" }),
+        actions: write(updates.stop, { reason: "WorkspaceLost" }),
         description:
           "The workspace was lost repeatedly before any step could run in it. The current step is asked to stop.",
         meta: { writer: "controller", reason: "WorkspaceLost" },
@@ -77,7 +77,7 @@ export const whileRunning = charts.createStateConfig({
       {
         guard: "onlyFirstStepIsActive",
         target: "Stopping",
-        actions: write(moves.stop, { reason: "NameCollision" }),
+        actions: write(updates.stop, { reason: "NameCollision" }),
         description: "Every candidate name for the workspace is already taken. The running step is asked to stop.",
         meta: { writer: "controller", reason: "NameCollision" },
       },
@@ -87,7 +87,7 @@ export const whileRunning = charts.createStateConfig({
       {
         guard: "aStepIsActive",
         target: "Stopping",
-        actions: write(moves.stop),
+        actions: write(updates.stop),
         description:
           "The API server rejected the job's workspace, or the job's dedicated Pod cannot start. The running step is asked to stop.",
         meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },

@@ -6,7 +6,7 @@ import { reasons } from "#api/reasons.ts";
 import { runPhases } from "#api/run-phases.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
 import { lifecycle, lifecycles } from "../index.ts";
-import { describe, isTerminalState, UnsupportedChartError } from "./describe.ts";
+import { describe, isTerminalState, UnsupportedStatechartError } from "./describe.ts";
 import type { TransitionMeta } from "./meta.ts";
 
 const base = setup({
@@ -127,7 +127,7 @@ const unsupported: Record<string, { machine: Parameters<typeof describe>[0]; wan
 test.each(Object.entries(unsupported))(
   "rejects %s, because documents and rules would omit it",
   (_, { machine, want }) => {
-    expect(() => describe(machine)).toThrow(UnsupportedChartError);
+    expect(() => describe(machine)).toThrow(UnsupportedStatechartError);
     expect(() => describe(machine)).toThrow(want);
   },
 );
@@ -152,7 +152,9 @@ test.each(Object.entries(phases))("the states of %s are phases of its schema", (
 
 test.each(lifecycles)("no transition leaves a terminal state of $name", ({ machine }) => {
   const model = describe(machine);
-  const leaving = model.transitions.filter((each) => each.moves && !each.reopens && isTerminalState(model, each.from));
+  const leaving = model.transitions.filter(
+    (each) => each.changesState && !each.reopens && isTerminalState(model, each.from),
+  );
   expect(leaving).toEqual([]);
 });
 

@@ -2,7 +2,7 @@ import type { AnyStateMachine } from "xstate";
 import type { TransitionMeta, Writer } from "./meta.ts";
 
 /** A statechart as plain JSON, from which documentation, rules and diffs are generated. */
-export interface ChartModel {
+export interface StatechartModel {
   readonly name: string;
   readonly description: string;
   readonly initial: string;
@@ -25,7 +25,7 @@ export interface TransitionModel {
   /** The target state. It equals the source state if the transition only updates the status or has an effect. */
   readonly to: string;
   /** Whether it leaves the state. */
-  readonly moves: boolean;
+  readonly changesState: boolean;
   readonly event: string;
   readonly guard?: string;
   readonly description: string;
@@ -48,29 +48,29 @@ interface Definition {
  * A machine uses an XState feature that the generated documentation and rules would omit. Rewrite it as plain transitions
  * between atomic states with named guards.
  */
-export class UnsupportedChartError extends Error {
-  override readonly name = "UnsupportedChartError";
+export class UnsupportedStatechartError extends Error {
+  override readonly name = "UnsupportedStatechartError";
 }
 
 /**
  * Builds the model of a machine.
- * @throws UnsupportedChartError for nested states, `always`, `after`, `invoke`, final states, entry and exit actions, unnamed
+ * @throws UnsupportedStatechartError for nested states, `always`, `after`, `invoke`, final states, entry and exit actions, unnamed
  * guards, and transitions without description or writer.
  */
-export function describe(machine: AnyStateMachine): ChartModel {
+export function describe(machine: AnyStateMachine): StatechartModel {
   const { root } = machine;
   if (
     root.transitions.size + root.entry.length + root.exit.length + root.invoke.length > 0 ||
     root.always !== undefined
   )
-    refuse(machine, "it", "has transitions, actions or actors outside its states");
+    reject(machine, "it", "has transitions, actions or actors outside its states");
   const nodes = Object.values(machine.states);
   const states = nodes.map((node) => describeState(machine, node));
   const transitions = nodes.flatMap((node) => describeTransitions(machine, node));
   return {
     name: machine.id,
-    description: machine.root.description ?? refuse(machine, "it", "has no description"),
-    initial: machine.root.initial.target[0]?.key ?? refuse(machine, "it", "has no initial state"),
+    description: machine.root.description ?? reject(machine, "it", "has no description"),
+    initial: machine.root.initial.target[0]?.key ?? reject(machine, "it", "has no initial state"),
     states,
     transitions,
     guards: [...new Set(transitions.flatMap(({ guard }) => guard ?? []))],
@@ -89,12 +89,12 @@ function describeTransitions(machine: AnyStateMachine, node: AnyStateMachine["st
 
 function describeState(machine: AnyStateMachine, node: AnyStateMachine["states"][string]): StateModel {
   const { key, type, tags } = node;
-  if (type !== "atomic") refuse(machine, key, `is ${type}; states must be atomic`);
-  if (node.always !== undefined) refuse(machine, key, "has `always`; transitions need an event");
+  if (type !== "atomic") reject(machine, key, `is ${type}; states must be atomic`);
+  if (node.always !== undefined) reject(machine, key, "has `always`; transitions need an event");
   if (node.after.length > 0 || node.invoke.length > 0)
-    refuse(machine, key, "has timers or actors; statecharts must be pure");
-  if (node.entry.length > 0 || node.exit.length > 0) refuse(machine, key, "has entry or exit actions");
-  return { name: key, description: node.description ?? refuse(machine, key, "has no description"), tags: [...tags] };
+    reject(machine, key, "has timers or actors; statecharts must be pure");
+  if (node.entry.length > 0 || node.exit.length > 0) reject(machine, key, "has entry or exit actions");
+  return { name: key, description: node.description ?? reject(machine, key, "has no description"), tags: [...tags] };
 }
 
 function describeTransition(
@@ -103,18 +103,18 @@ function describeTransition(
   branch: Definition,
 ): TransitionModel {
   const { id, from } = source;
-  if ((branch.target?.length ?? 0) > 1) refuse(machine, id, "has several targets");
-  const meta = branch.meta ?? refuse(machine, id, "does not specify a writer");
+  if ((branch.target?.length ?? 0) > 1) reject(machine, id, "has several targets");
+  const meta = branch.meta ?? reject(machine, id, "does not specify a writer");
   const guard = nameOf(branch.guard);
-  if (branch.guard !== undefined && guard === undefined) refuse(machine, id, "has an unnamed guard");
+  if (branch.guard !== undefined && guard === undefined) reject(machine, id, "has an unnamed guard");
   const to = branch.target?.[0]?.key ?? from;
   const named = branch.actions.map(nameOf).filter((name) => name !== undefined);
   return {
     ...source,
     to,
-    moves: to !== from,
+    changesState: to !== from,
     ...(guard !== undefined && { guard }),
-    description: branch.description ?? refuse(machine, id, "has no description"),
+    description: branch.description ?? reject(machine, id, "has no description"),
     writers: list(meta.writer),
     reasons: list(meta.reason),
     effects: named.filter((name) => isEffect(machine, name)),
@@ -122,12 +122,12 @@ function describeTransition(
   };
 }
 
-function refuse(machine: AnyStateMachine, where: string, what: string): never {
-  throw new UnsupportedChartError(`${machine.id}: ${where} ${what}`);
+function reject(machine: AnyStateMachine, where: string, what: string): never {
+  throw new UnsupportedStatechartError(`${machine.id}: ${where} ${what}`);
 }
 
 /** Whether the model's state has the tag `terminal`. */
-export function isTerminalState(model: ChartModel, state: string): boolean {
+export function isTerminalState(model: StatechartModel, state: string): boolean {
   return model.states.some((each) => each.name === state && each.tags.includes("terminal"));
 }
 

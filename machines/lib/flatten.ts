@@ -30,10 +30,10 @@ type Leaves<States> = {
  * events come first if it declares `on` above `states`, and last otherwise.
  * @throws RangeError if a state and its parent handle the same event, because XState would try both in turn
  */
-export function flatten<const Chart extends Node>(
-  chart: Chart,
-): Record<Leaves<Chart["states"]> & string, Record<never, never>> {
-  return Object.fromEntries(leavesOf("", chart, {}, {}, [])) as ReturnType<typeof flatten<Chart>>;
+export function flatten<const Config extends Node>(
+  statechart: Config,
+): Record<Leaves<Config["states"]> & string, Record<never, never>> {
+  return Object.fromEntries(leavesOf("", statechart, {}, {}, [])) as ReturnType<typeof flatten<Config>>;
 }
 
 /** Flattens one parent state, for a statechart whose other states have no parent. */

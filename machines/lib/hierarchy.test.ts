@@ -30,7 +30,7 @@ test.each(lifecycles)("nesting $name keeps every transition exactly once", ({ ma
 test("a shared transition still moves if its target is one of the states that inherit it", () => {
   const on = { RESET: { target: "B", description: "Resets.", meta: { writer: "agent" } } };
   expect(nest(machineOf({ on, states: { A: leaf, B: leaf } })).transitions).toMatchObject([
-    { id: "test RESET", from: "test", to: "B", moves: true, flatIds: ["A RESET", "B RESET"] },
+    { id: "test RESET", from: "test", to: "B", changesState: true, flatIds: ["A RESET", "B RESET"] },
   ]);
 });
 

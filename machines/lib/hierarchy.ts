@@ -3,7 +3,7 @@ import { describe, type TransitionModel } from "./describe.ts";
 import type { FlattenedMeta, Parent } from "./flatten.ts";
 
 /** A statechart as its author wrote it: with parent states, and with each shared transition listed once. */
-export interface NestedChart {
+export interface NestedStatechart {
   readonly name: string;
   readonly description: string;
   readonly initial: string;
@@ -37,7 +37,7 @@ export interface NestedTransition extends TransitionModel {
  * @param ordersEvents false if the machine handles events as they arrive, so that their order in the source has no meaning
  * @throws RangeError if two states have the same name
  */
-export function nest(machine: AnyStateMachine, ordersEvents = true): NestedChart {
+export function nest(machine: AnyStateMachine, ordersEvents = true): NestedStatechart {
   const model = describe(machine);
   const parentsOf = (state: string): Parent[] =>
     ((machine.states[state]?.meta as FlattenedMeta | undefined)?.parents ?? [])
@@ -73,8 +73,8 @@ export function nest(machine: AnyStateMachine, ordersEvents = true): NestedChart
     const from = ownerOf(flat.from, flat.event);
     const id = `${from}${flat.id.slice(flat.from.length)}`;
     const known = transitions.get(id);
-    // A shared transition can target one of the states that inherit it. It still moves all the other states.
-    const moves = flat.moves || known?.moves === true;
+    // A shared transition can target one of the states that inherit it. It still leaves all the other states.
+    const changesState = flat.changesState || known?.changesState === true;
     const flatIds = [...(known?.flatIds ?? []), flat.id];
     const siblings = model.transitions.filter((each) => each.from === flat.from && each.event === flat.event);
     const index = siblings.indexOf(flat);
@@ -84,8 +84,8 @@ export function nest(machine: AnyStateMachine, ordersEvents = true): NestedChart
       ...flat,
       id,
       from,
-      to: moves ? flat.to : from,
-      moves,
+      to: changesState ? flat.to : from,
+      changesState,
       flatIds,
       priority: ordersEvents ? priorities.get(`${from} ${flat.event}`) : undefined,
       branch: siblings.length > 1 ? (index + 10).toString(36) : "",

@@ -7,9 +7,9 @@ type Facts<Event, Type> = Event extends { readonly type: Type } ? Omit<Event, "t
  * The observers of a statechart, one for each event. An observer returns the facts that it sees, or undefined if there is nothing
  * to report. It gets the status without the phase, because the statechart decides what the facts mean in each phase.
  */
-export type Observers<M extends AnyStateMachine, Seen> = {
+export type Observers<M extends AnyStateMachine, Observed> = {
   readonly [Type in EventFromLogic<M>["type"]]?: (
-    seen: Seen,
+    observed: Observed,
     status: ContextFrom<M>["status"],
   ) => Facts<EventFromLogic<M>, Type> | undefined;
 };
@@ -22,29 +22,29 @@ export function* handledEvents(machine: AnyStateMachine, state: string, writer?:
 }
 
 /** Yields the reported events that the current state handles, in the order in which the state declares them. */
-export function* reportedEvents<M extends AnyStateMachine, Seen>(
+export function* reportedEvents<M extends AnyStateMachine, Observed>(
   machine: M,
   snapshot: SnapshotFrom<M>,
-  observers: Observers<M, Seen>,
-  seen: Seen,
+  observers: Observers<M, Observed>,
+  observed: Observed,
   writer?: Writer,
 ): Generator<EventFromLogic<M>> {
   const { value, context } = snapshot as AnyMachineSnapshot;
   for (const type of handledEvents(machine, value, writer)) {
-    const facts = observers[type as keyof typeof observers]?.(seen, context.status);
+    const facts = observers[type as keyof typeof observers]?.(observed, context.status);
     if (facts !== undefined) yield { type, ...facts } as EventFromLogic<M>;
   }
 }
 
 /** Returns the first reported event that a transition accepts. The observers of later events do not run. */
-export function nextEvent<M extends AnyStateMachine, Seen>(
+export function nextEvent<M extends AnyStateMachine, Observed>(
   machine: M,
   snapshot: SnapshotFrom<M>,
-  observers: Observers<M, Seen>,
-  seen: Seen,
+  observers: Observers<M, Observed>,
+  observed: Observed,
   writer?: Writer,
 ): EventFromLogic<M> | undefined {
-  for (const event of reportedEvents(machine, snapshot, observers, seen, writer)) {
+  for (const event of reportedEvents(machine, snapshot, observers, observed, writer)) {
     if (machine.getTransitionData(snapshot, event).length > 0) return event;
   }
   return undefined;

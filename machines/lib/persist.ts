@@ -8,14 +8,14 @@ import { isObject } from "#util/json.ts";
  */
 export class UnknownPhaseError extends Error {
   override readonly name = "UnknownPhaseError";
-  readonly chart: string;
+  readonly statechart: string;
   readonly phase: string;
 
-  constructor(chart: string, phase: string, known: readonly string[]) {
+  constructor(statechart: string, phase: string, known: readonly string[]) {
     super(
-      `status.phase "${phase}" is not a state of the ${chart} statechart (${known.join(", ")}); the status was written by a newer version of kruntimes`,
+      `status.phase "${phase}" is not a state of the ${statechart} statechart (${known.join(", ")}); the status was written by a newer version of kruntimes`,
     );
-    this.chart = chart;
+    this.statechart = statechart;
     this.phase = phase;
   }
 }
@@ -26,12 +26,12 @@ export class UnknownPhaseError extends Error {
  */
 export class MalformedStatusError extends Error {
   override readonly name = "MalformedStatusError";
-  readonly chart: string;
+  readonly statechart: string;
   readonly path: string;
 
-  constructor(chart: string, path: string, expected: string, found: unknown) {
-    super(`${path} of the ${chart} statechart must be ${expected}, found ${show(found)}`);
-    this.chart = chart;
+  constructor(statechart: string, path: string, expected: string, found: unknown) {
+    super(`${path} of the ${statechart} statechart must be ${expected}, found ${show(found)}`);
+    this.statechart = statechart;
     this.path = path;
   }
 }
@@ -128,19 +128,19 @@ function formOf(schema: TSchema): Form | undefined {
 
 /** Returns the status after checking that it can be restored into the statechart. */
 function checkStatus(
-  chart: string,
+  statechart: string,
   status: unknown,
   phases: readonly string[],
   fields: readonly (readonly [field: string, form: Form])[],
 ): { readonly phase: string } {
-  if (!isObject(status)) throw new MalformedStatusError(chart, "status", "an object", status);
+  if (!isObject(status)) throw new MalformedStatusError(statechart, "status", "an object", status);
   const { phase } = status;
-  if (typeof phase !== "string") throw new MalformedStatusError(chart, "status.phase", "a string", phase);
-  if (!phases.includes(phase)) throw new UnknownPhaseError(chart, phase, phases);
+  if (typeof phase !== "string") throw new MalformedStatusError(statechart, "status.phase", "a string", phase);
+  if (!phases.includes(phase)) throw new UnknownPhaseError(statechart, phase, phases);
   for (const [field, { isRequired, expected, holds }] of fields) {
     const value = status[field];
     if ((value !== undefined || isRequired) && !holds(value)) {
-      throw new MalformedStatusError(chart, `status.${field}`, expected, value);
+      throw new MalformedStatusError(statechart, `status.${field}`, expected, value);
     }
   }
   return { ...status, phase };

@@ -1,10 +1,14 @@
-import type { ChartModel, TransitionModel } from "./describe.ts";
+import type { StatechartModel, TransitionModel } from "./describe.ts";
 
 /**
  * Returns every state that is reachable from `from` by transitions that `may` accepts. It includes `from`, because a status
  * write that keeps the phase needs no transition.
  */
-export function reachable(model: ChartModel, from: string, may: (transition: TransitionModel) => boolean): Set<string> {
+export function reachable(
+  model: StatechartModel,
+  from: string,
+  may: (transition: TransitionModel) => boolean,
+): Set<string> {
   const found = new Set([from]);
   const open = [from];
   for (let state = open.pop(); state !== undefined; state = open.pop()) {
@@ -19,10 +23,10 @@ export function reachable(model: ChartModel, from: string, may: (transition: Tra
 }
 
 /** Returns the states in `set`, in the order of the statechart. */
-export function inOrder(model: ChartModel, set: ReadonlySet<string>): string[] {
+export function inOrder(model: StatechartModel, set: ReadonlySet<string>): string[] {
   return model.states.map((state) => state.name).filter((name) => set.has(name));
 }
 
 /** Returns the transitions that leave a state, in the order of the statechart. */
-export const nextMoves = (model: ChartModel, state: string): readonly TransitionModel[] =>
-  model.transitions.filter(({ from, moves }) => moves && from === state);
+export const outgoingTransitions = (model: StatechartModel, state: string): readonly TransitionModel[] =>
+  model.transitions.filter(({ from, changesState }) => changesState && from === state);

@@ -30,17 +30,19 @@ export interface Settled<M extends AnyStateMachine> {
  */
 export class UnsettledError extends Error {
   override readonly name = "UnsettledError";
-  readonly chart: string;
+  readonly statechart: string;
   readonly events: readonly string[];
 
-  constructor(chart: string, events: readonly string[]) {
-    super(`the ${chart} statechart does not settle: ${events.join(", ")}; its observe function keeps returning events`);
-    this.chart = chart;
+  constructor(statechart: string, events: readonly string[]) {
+    super(
+      `the ${statechart} statechart does not settle: ${events.join(", ")}; its observe function keeps returning events`,
+    );
+    this.statechart = statechart;
     this.events = events;
   }
 }
 
-/** The maximum number of events in one pass of an instance. The longest legitimate pass, a retry, needs three. */
+/** The maximum number of events in one reconcile of an instance. The longest legitimate sequence, a retry, needs three. */
 export const maxSteps = 8;
 
 /** Applies one event. Returns the same snapshot reference if the event has no transition or no guard passes. */

@@ -1,4 +1,4 @@
-import type { ChartModel } from "./describe.ts";
+import type { StatechartModel } from "./describe.ts";
 import { writerTables } from "./transition-table.ts";
 
 /** A Markdown table; `|` in a cell is escaped. */
@@ -8,9 +8,9 @@ export function markdownTable(head: readonly string[], rows: readonly (readonly 
 }
 
 /** Renders a table of the states and their descriptions. */
-export function stateTable(model: ChartModel): string {
+export function stateTable(model: StatechartModel): string {
   const explain = (state: string, tag: string) => {
-    const reopening = model.transitions.find(({ from, moves }) => from === state && moves);
+    const reopening = model.transitions.find(({ from, changesState }) => from === state && changesState);
     return tag === "terminal" && reopening !== undefined ? `ended, but ${code(reopening.event)} can reopen it` : tag;
   };
   return markdownTable(
@@ -26,14 +26,14 @@ export function stateTable(model: ChartModel): string {
 }
 
 /** Renders a table of the transitions, with their events, guards, targets, writers, reasons and effects. */
-export function transitionTable(model: ChartModel): string {
+export function transitionTable(model: StatechartModel): string {
   return markdownTable(
     ["From", "Event", "Guard", "To", "Writer", "What happens", "Reasons", "Effects"],
     model.transitions.map((each) => [
       code(each.from),
       code(each.event),
       each.guard === undefined ? "" : code(each.guard),
-      each.moves ? code(each.to) : "stays",
+      each.changesState ? code(each.to) : "stays",
       each.writers.join(", "),
       `${each.description}${each.reopens ? " This starts a new attempt." : ""}`,
       each.reasons.join(", "),
@@ -43,7 +43,7 @@ export function transitionTable(model: ChartModel): string {
 }
 
 /** Renders a table of the phase changes that each writer can make in one status write. */
-export function writerTable(model: ChartModel): string {
+export function writerTable(model: StatechartModel): string {
   const rows = Object.entries(writerTables(model)).flatMap(([writer, table]) =>
     Object.entries(table.moves)
       .map(([from, to]) => [from, to.filter((each) => each !== from)] as const)

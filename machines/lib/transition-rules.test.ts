@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { lifecycles } from "../index.ts";
-import { type ChartModel, describe, type TransitionModel } from "./describe.ts";
+import { describe, type StatechartModel, type TransitionModel } from "./describe.ts";
 import { transitionRule } from "./transition-rules.ts";
 import { transitionTable, writerTables } from "./transition-table.ts";
 
@@ -13,11 +13,11 @@ function edge(from: string, to: string, more: Partial<TransitionModel> = {}): Tr
     effects: [],
     reopens: false,
   } as const;
-  return { ...plain, id: `${from} GO ${to}`, from, to, moves: from !== to, ...more };
+  return { ...plain, id: `${from} GO ${to}`, from, to, changesState: from !== to, ...more };
 }
 
 /** A statechart that can be reopened, as a workflow is by a Retry. */
-const reopening: ChartModel = {
+const reopening: StatechartModel = {
   guards: [],
   name: "reopening",
   description: "",
@@ -73,7 +73,7 @@ test("a state with an invalid name cannot appear in a rule", () => {
 });
 
 /** Computes reachability independently, by repeatedly composing the relation instead of searching. */
-function closure(model: ChartModel): Set<string> {
+function closure(model: StatechartModel): Set<string> {
   const pairs = new Set(model.states.map(({ name }) => `${name} ${name}`));
   for (let size = 0; size !== pairs.size; ) {
     size = pairs.size;

@@ -1,5 +1,5 @@
 import type { CelRule } from "#api/schema.ts";
-import type { ChartModel } from "./describe.ts";
+import type { StatechartModel } from "./describe.ts";
 import type { TransitionTable } from "./transition-table.ts";
 import { type PhaseMap, transitionTable } from "./transition-table.ts";
 import { uniteTables } from "./union.ts";
@@ -10,7 +10,7 @@ import { uniteTables } from "./union.ts";
  * phase that is in the schema but not in the statechart is rejected as both the old and the new phase.
  * @param before the transitions that the last release allowed, which remain allowed.
  */
-export function transitionRule(model: ChartModel, before?: TransitionTable): CelRule {
+export function transitionRule(model: StatechartModel, before?: TransitionTable): CelRule {
   const { initial, moves, reopens } = uniteTables(transitionTable(model), before);
   const old = "oldSelf.value().phase";
   const steps = `self.phase in ${celPhases(moves)}[${old}]`;

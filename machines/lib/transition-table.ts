@@ -1,4 +1,4 @@
-import type { ChartModel, TransitionModel } from "./describe.ts";
+import type { StatechartModel, TransitionModel } from "./describe.ts";
 import { type Writer, writers } from "./meta.ts";
 import { inOrder, reachable } from "./reach.ts";
 
@@ -21,7 +21,7 @@ export type WriterTable = Omit<TransitionTable, "initial">;
 /** The identities that have transitions in a statechart. Other identities must not write that status at all. */
 export type WriterTables = Readonly<Partial<Record<Writer, WriterTable>>>;
 
-function tableOf(model: ChartModel, may: (transition: TransitionModel) => boolean): WriterTable {
+function tableOf(model: StatechartModel, may: (transition: TransitionModel) => boolean): WriterTable {
   const byPhase = (targetsOf: (from: string) => Set<string>): PhaseMap => {
     const entries = model.states.map(({ name }) => [name, inOrder(model, targetsOf(name))] as const);
     return Object.fromEntries(entries.filter(([, targets]) => targets.length > 0));
@@ -33,11 +33,11 @@ function tableOf(model: ChartModel, may: (transition: TransitionModel) => boolea
   };
 }
 
-export function transitionTable(model: ChartModel): TransitionTable {
+export function transitionTable(model: StatechartModel): TransitionTable {
   return { initial: model.initial, ...tableOf(model, () => true) };
 }
 
-export function writerTables(model: ChartModel): WriterTables {
+export function writerTables(model: StatechartModel): WriterTables {
   return Object.fromEntries(
     writers
       .filter((writer) => model.transitions.some((each) => each.writers.includes(writer)))

@@ -1,7 +1,7 @@
 import type { PhaseMap, TransitionTable, WriterTable, WriterTables } from "./transition-table.ts";
 
 /** The transitions that a release allowed in one statechart. */
-export interface ReleasedChart {
+export interface ReleasedStatechart {
   readonly table: TransitionTable;
   readonly writers: WriterTables;
 }

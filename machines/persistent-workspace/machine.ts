@@ -6,27 +6,27 @@ import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import { isFatal, type PodProblem } from "./pod-problems.ts";
-import * as moves from "./status.ts";
+import * as updates from "./status.ts";
 
 /** The controller sends every event. `now` is milliseconds since the epoch. */
 export type PersistentWorkspaceEvent =
   /** There is no Pod to bind to. */
-  | { type: "WAIT"; reason: moves.UnboundReason; message: string; now: number }
+  | { type: "WAIT"; reason: updates.UnboundReason; message: string; now: number }
   /** A Pod is chosen. `finalizer` is true if the object already has the cleanup finalizer. */
   | { type: "BIND"; runtime: string; pod: string; podUID: string; path: string; finalizer: boolean; now: number }
   /** The workspace's dedicated Pod has problems, which may be temporary. */
   | { type: "POD_FAILED"; problems: readonly PodProblem[]; now: number }
   /** The bound Pod and its files are permanently lost. */
-  | { type: "LOSE"; reason: moves.LoseReason; message: string; now: number }
+  | { type: "LOSE"; reason: updates.LoseReason; message: string; now: number }
   | { type: "DELETED"; now: number }
   /** The workspace has a TTL, and its deletion has not been requested. */
-  | ({ type: "TTL_SEEN"; now: number } & moves.Retention)
+  | ({ type: "TTL_SEEN"; now: number } & updates.Retention)
   /** One or more unfinished Runs refer to the workspace. */
   | { type: "USE"; activeRuns: number; now: number }
   /** No active Run remains. `lastUsedTime` is the latest completionTime of the finished Runs (RFC 3339). */
   | { type: "UNUSED"; lastUsedTime: string; now: number }
   | { type: "POD_READY"; now: number }
-  | { type: "POD_NOT_READY"; reason: moves.UnreadyReason; message: string; now: number }
+  | { type: "POD_NOT_READY"; reason: updates.UnreadyReason; message: string; now: number }
   /** The deletion of the workspace has not been requested. */
   | { type: "NOT_DELETED" }
   /** The workspace has the cleanup finalizer. */
@@ -42,7 +42,7 @@ export type PersistentWorkspaceEffect =
 
 /** The lifecycle of a PersistentWorkspace. It is bound to one Runtime Pod, and never to another. */
 export const persistentWorkspaceMachine = setup({
-  types: {} as StoredTypes<moves.WorkspaceFields, PersistentWorkspaceEvent, PersistentWorkspaceEffect>,
+  types: {} as StoredTypes<updates.WorkspaceFields, PersistentWorkspaceEvent, PersistentWorkspaceEffect>,
   actions: {
     addFinalizer: emit({ type: "addFinalizer" }),
     requestDeletion: emit({ type: "requestDeletion" }),
@@ -55,8 +55,8 @@ export const persistentWorkspaceMachine = setup({
      */
     dedicatedPodCannotStart: (_, { problems }: { problems: readonly PodProblem[] }) => problems.some(isFatal),
     /** The Bound condition does not report this yet. */
-    waitReasonChanged: ({ context }, waiting: { reason: moves.UnboundReason; message: string }) =>
-      conditionChanged(context.status, moves.unbound(waiting)),
+    waitReasonChanged: ({ context }, waiting: { reason: updates.UnboundReason; message: string }) =>
+      conditionChanged(context.status, updates.unbound(waiting)),
     /** The object has the cleanup finalizer, so it cannot be deleted before the agent cleans up. */
     hasFinalizer: (_, { finalizer }: { finalizer: boolean }) => finalizer,
     /** The number of active Runs differs from the stored status. */
@@ -66,10 +66,10 @@ export const persistentWorkspaceMachine = setup({
       (context.status.activeRuns ?? 0) > 0 ||
       (parseTime(lastUsedTime) ?? 0) > (parseTime(context.status.lastUsedTime) ?? 0),
     /** The PodReady condition does not report this yet. */
-    readinessChanged: ({ context }, ready: moves.Readiness) =>
-      conditionChanged(context.status, moves.podReadiness(context.status, ready)),
+    readinessChanged: ({ context }, ready: updates.Readiness) =>
+      conditionChanged(context.status, updates.podReadiness(context.status, ready)),
     /** No Run has used the workspace for its TTL, and its cleanup policy is not Retain. */
-    unusedForTTL: (_, { hasElapsed, activeRuns, cleanupPolicy }: moves.Retention) =>
+    unusedForTTL: (_, { hasElapsed, activeRuns, cleanupPolicy }: updates.Retention) =>
       hasElapsed && activeRuns === 0 && cleanupPolicy !== "Retain",
     /** The workspace has never had a Pod, so it has no files. */
     neverBound: ({ context }) => context.status.boundPodUID === undefined,
@@ -87,7 +87,7 @@ export const persistentWorkspaceMachine = setup({
         DELETED: {
           target: "Released",
           actions: [
-            write(moves.release, { reason: "DeletionRequested", message: "deleted before it was bound" }),
+            write(updates.release, { reason: "DeletionRequested", message: "deleted before it was bound" }),
             "removeFinalizer",
           ],
           description: "The workspace was deleted before it was bound, so there are no files to clean up.",
@@ -96,7 +96,7 @@ export const persistentWorkspaceMachine = setup({
         POD_FAILED: {
           guard: { type: "dedicatedPodCannotStart", params: ({ event }) => event },
           target: "Lost",
-          actions: [write(moves.failToStart), "removeFinalizer"],
+          actions: [write(updates.failToStart), "removeFinalizer"],
           description: "The workspace's dedicated Pod cannot start, so the workspace is never bound.",
           meta: { writer: "controller", reason: "PodStartFailed" },
         },
@@ -104,7 +104,7 @@ export const persistentWorkspaceMachine = setup({
           {
             guard: { type: "hasFinalizer", params: ({ event }) => event },
             target: "Bound",
-            actions: write(moves.bind),
+            actions: write(updates.bind),
             description: "The controller has chosen a Pod, and records its name and UID.",
             meta: { writer: "controller", reason: "Bound" },
           },
@@ -117,7 +117,7 @@ export const persistentWorkspaceMachine = setup({
         ],
         WAIT: {
           guard: { type: "waitReasonChanged", params: ({ event }) => event },
-          actions: write(moves.wait),
+          actions: write(updates.wait),
           description: "No Pod is available to bind to. The status reports the reason.",
           meta: { writer: "controller", reason: ["NoReadyRuntimePods", "RuntimeNotFound"] },
         },
@@ -129,7 +129,7 @@ export const persistentWorkspaceMachine = setup({
       on: {
         LOSE: {
           target: "Lost",
-          actions: [write(moves.lose), "removeFinalizer"],
+          actions: [write(updates.lose), "removeFinalizer"],
           description:
             "The Pod was deleted, or replaced by another Pod with the same name. The workspace is never bound again.",
           meta: {
@@ -139,7 +139,7 @@ export const persistentWorkspaceMachine = setup({
         },
         DELETED: {
           target: "Released",
-          actions: write(moves.release, { reason: "DeletionRequested", message: "the workspace is being deleted" }),
+          actions: write(updates.release, { reason: "DeletionRequested", message: "the workspace is being deleted" }),
           description:
             "The workspace was deleted. Active Runs finish, new Runs cannot use it, and the agent then removes its files.",
           meta: { writer: "controller", reason: "DeletionRequested" },
@@ -147,32 +147,32 @@ export const persistentWorkspaceMachine = setup({
         TTL_SEEN: {
           guard: { type: "unusedForTTL", params: ({ event }) => event },
           target: "Released",
-          actions: [write(moves.expire), "requestDeletion"],
+          actions: [write(updates.expire), "requestDeletion"],
           description:
             "The workspace has been unused for its TTL. The controller stops new Runs from using the workspace, and then deletes it.",
           meta: { writer: "controller", reason: "TTLExpired" },
         },
         USE: {
           guard: { type: "usersChanged", params: ({ event }) => event },
-          actions: write(moves.use),
+          actions: write(updates.use),
           description: "Active Runs refer to the workspace.",
           meta: { writer: "controller", reason: "ActiveRuns" },
         },
         UNUSED: {
           guard: { type: "wasUsed", params: ({ event }) => event },
-          actions: write(moves.unused),
+          actions: write(updates.unused),
           description: "The last active Run has finished. The workspace's TTL starts at that time.",
           meta: { writer: "controller", reason: "Unused" },
         },
         POD_READY: {
           guard: { type: "readinessChanged", params: { ready: true } },
-          actions: write(moves.setReadiness, { ready: true }),
+          actions: write(updates.setReadiness, { ready: true }),
           description: "The bound Pod is ready again.",
           meta: { writer: "controller", reason: "PodReady" },
         },
         POD_NOT_READY: {
           guard: { type: "readinessChanged", params: ({ event }) => ({ ...event, ready: false }) },
-          actions: write(moves.setReadiness, { ready: false }),
+          actions: write(updates.setReadiness, { ready: false }),
           description: "The bound Pod is not ready. The files still exist, so the workspace stays bound.",
           meta: { writer: "controller", reason: ["PodNotReady", "ServiceCrashing"] },
         },
@@ -184,7 +184,7 @@ export const persistentWorkspaceMachine = setup({
       on: {
         LOSE: {
           target: "Lost",
-          actions: [write(moves.lose), "removeFinalizer"],
+          actions: [write(updates.lose), "removeFinalizer"],
           description: "The Pod was lost before its agent removed the files, so there is nothing left to clean up.",
           meta: {
             writer: "controller",
@@ -193,13 +193,13 @@ export const persistentWorkspaceMachine = setup({
         },
         USE: {
           guard: { type: "usersChanged", params: ({ event }) => event },
-          actions: write(moves.use),
+          actions: write(updates.use),
           description: "Runs that were already using the workspace are still active.",
           meta: { writer: "controller", reason: "ActiveRuns" },
         },
         UNUSED: {
           guard: { type: "wasUsed", params: ({ event }) => event },
-          actions: write(moves.unused),
+          actions: write(updates.unused),
           description: "The last active Run has finished, so the agent can remove the files.",
           meta: { writer: "controller", reason: "Unused" },
         },
@@ -229,14 +229,14 @@ export const persistentWorkspaceMachine = setup({
         },
         USE: {
           guard: { type: "usersChanged", params: ({ event }) => event },
-          actions: write(moves.use),
+          actions: write(updates.use),
           description:
             "Runs still refer to the workspace. They are waiting for it, or their outcome has not been recorded yet.",
           meta: { writer: "controller", reason: "ActiveRuns" },
         },
         UNUSED: {
           guard: { type: "wasUsed", params: ({ event }) => event },
-          actions: write(moves.unused),
+          actions: write(updates.unused),
           description:
             "The last active Run has finished. The workspace's TTL starts at that time, as it does for a bound workspace.",
           meta: { writer: "controller", reason: "Unused" },

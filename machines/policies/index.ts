@@ -1,6 +1,6 @@
 import { kinds } from "#api/crd/kinds.ts";
 import { group, version, workspaceFinalizer } from "#api/labels.ts";
-import { kindCharts } from "../index.ts";
+import { kindLifecycles } from "../index.ts";
 import { describe } from "../lib/describe.ts";
 import { writerTables } from "../lib/transition-table.ts";
 import { uniteWriters } from "../lib/union.ts";
@@ -16,7 +16,7 @@ import {
   revisionsPolicy,
 } from "./ownership.ts";
 import { serviceAccountPolicy } from "./service-account.ts";
-import { moveCheck } from "./transition-policy.ts";
+import { transitionCheck } from "./transition-policy.ts";
 
 /** The names that identify the components of an installation. */
 export interface Identities {
@@ -48,7 +48,9 @@ const markerResource = "persistentworkspaces";
 /** Builds the policies that restrict status writes according to the statecharts, and restrict each agent to its own Pod. */
 export function admissionPolicies(identities: Identities): readonly AdmissionPolicy[] {
   return [
-    ...kindCharts.map((chart) => statusPolicy(chart, identities, chart.kind === "Run" ? runFences : [])),
+    ...kindLifecycles.map((statechart) =>
+      statusPolicy(statechart, identities, statechart.kind === "Run" ? runFences : []),
+    ),
     workspacePolicy(identities),
     agentLeasePolicy(isAnyAgent),
     childrenPolicy(
@@ -69,23 +71,25 @@ const updatesOf = (resource: string): readonly ResourceRule[] => [
 ];
 
 function statusPolicy(
-  chart: (typeof kindCharts)[number],
+  statechart: (typeof kindLifecycles)[number],
   { scheduler, controller }: Identities,
   fences: readonly Rule[],
 ): AdmissionPolicy {
-  const { kind, plural } = kinds[chart.kind].resource;
-  const moves = moveCheck(uniteWriters(writerTables(describe(chart.machine)), released.charts[chart.name]?.writers));
-  const move = `'${kind} from ' + oldObject.status.phase + ' to ' + object.status.phase`;
+  const { kind, plural } = kinds[statechart.kind].resource;
+  const allowed = transitionCheck(
+    uniteWriters(writerTables(describe(statechart.machine)), released.charts[statechart.name]?.writers),
+  );
+  const transition = `'${kind} from ' + oldObject.status.phase + ' to ' + object.status.phase`;
   const rules: readonly Rule[] = [
     {
-      rule: moves.expression,
-      messageExpression: `request.userInfo.username + ' (as ' + variables.writer + ') may not move this ' + ${move} + '; see docs/statecharts/${chart.name}.md'`,
+      rule: allowed.expression,
+      messageExpression: `request.userInfo.username + ' (as ' + variables.writer + ') may not move this ' + ${transition} + '; see docs/statecharts/${statechart.name}.md'`,
     },
     ...fences,
   ];
   return {
     name: `${plural}-status`,
-    description: `Restricts which component can make each transition of the ${chart.name} statechart.`,
+    description: `Restricts which component can make each transition of the ${statechart.name} statechart.`,
     rules: updatesOf(`${plural}/status`),
     matchConditions: [],
     variables: [
@@ -94,7 +98,7 @@ function statusPolicy(
         // Any unknown identity is treated as an agent.
         expression: `request.userInfo.username == ${quoted(scheduler)} ? 'scheduler' : request.userInfo.username == ${quoted(controller)} ? 'controller' : 'agent'`,
       },
-      ...moves.variables,
+      ...allowed.variables,
       { name: "override", expression: check(plural, "status", overrideVerb) },
     ],
     validations: rules.map(({ rule, messageExpression }) => ({
@@ -106,7 +110,7 @@ function statusPolicy(
     auditAnnotations: [
       {
         key: againstTheRules,
-        valueExpression: `${rules.map(({ rule }) => `(${rule})`).join(" && ")} ? '' : ${move}`,
+        valueExpression: `${rules.map(({ rule }) => `(${rule})`).join(" && ")} ? '' : ${transition}`,
       },
     ],
   };

@@ -1,5 +1,5 @@
 import type { CelRule } from "#api/schema.ts";
-import { kindCharts } from "../index.ts";
+import { kindLifecycles } from "../index.ts";
 import { describe } from "../lib/describe.ts";
 import { transitionRule } from "../lib/transition-rules.ts";
 import { released } from "../released.ts";
@@ -7,7 +7,7 @@ import { released } from "../released.ts";
 /** Returns the `status` rule of each kind whose phase is the state of a statechart. */
 export function statusRules(): Readonly<Record<string, CelRule>> {
   return Object.fromEntries(
-    kindCharts.map(({ kind, name, machine }) => [
+    kindLifecycles.map(({ kind, name, machine }) => [
       kind,
       transitionRule(describe(machine), released.charts[name]?.table),
     ]),

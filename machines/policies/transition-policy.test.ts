@@ -3,7 +3,7 @@ import { setup } from "xstate";
 import { describe } from "../lib/describe.ts";
 import type { TransitionMeta } from "../lib/meta.ts";
 import { writerTables } from "../lib/transition-table.ts";
-import { moveCheck } from "./transition-policy.ts";
+import { transitionCheck } from "./transition-policy.ts";
 
 const by = (writer: TransitionMeta["writer"], reopens?: true) => ({
   description: "d",
@@ -30,12 +30,12 @@ test("a table lists each writer with the phases that its transitions reach", () 
 });
 
 test("reopening is a separate transition, and increments the attempt", () => {
-  const { variables, expression } = moveCheck(writerTables(describe(machine)));
+  const { variables, expression } = transitionCheck(writerTables(describe(machine)));
   expect(variables.find(({ name }) => name === "reopens")?.expression).toBe("{'controller': {'Over': ['Here']}}");
   expect(expression).toContain("object.status.attempt == oldObject.status.attempt + 1");
 });
 
 test("an invalid name is rejected before it becomes CEL", () => {
   const moves = { "It's": [] };
-  expect(() => moveCheck({ agent: { moves, reopens: {} } })).toThrow("is not a valid state or writer name");
+  expect(() => transitionCheck({ agent: { moves, reopens: {} } })).toThrow("is not a valid state or writer name");
 });

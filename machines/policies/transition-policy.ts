@@ -2,7 +2,7 @@ import { celMap, celPhases } from "../lib/transition-rules.ts";
 import type { WriterTables } from "../lib/transition-table.ts";
 
 /** CEL for a policy: variables, and an expression over them, `object`, `oldObject` and a variable `writer`. */
-export interface MoveCheck {
+export interface TransitionCheck {
   readonly variables: readonly { readonly name: string; readonly expression: string }[];
   readonly expression: string;
 }
@@ -11,7 +11,7 @@ export interface MoveCheck {
  * Builds a check of whether the identity in `variables.writer` may make a transition. For unknown phases, the check is false
  * rather than an error. A phase is always present, because the schema requires it and has a default.
  */
-export function moveCheck(tables: WriterTables): MoveCheck {
+export function transitionCheck(tables: WriterTables): TransitionCheck {
   const entries = Object.entries(tables);
   const moves = celMap(entries.map(([writer, table]) => [writer, celPhases(table.moves)]));
   const reopening = entries.filter(([, { reopens }]) => Object.keys(reopens).length > 0);

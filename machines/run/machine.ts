@@ -12,7 +12,7 @@ import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
-import * as moves from "./status.ts";
+import * as updates from "./status.ts";
 
 /** Why the Pod of a Run no longer counts as running it (see "Lost" in the operations guide). */
 export type LostReason = Extract<RunFailureReason, "PodDeleted" | "PodEvicted" | "NodeLost" | "RuntimeDeleted">;
@@ -73,13 +73,13 @@ export type RunEvent =
   | { type: "RUNTIME_DELETED"; message: string; now: number };
 
 const base = setup({
-  types: {} as StoredTypes<moves.RunFields, RunEvent>,
+  types: {} as StoredTypes<updates.RunFields, RunEvent>,
   guards: {
     /** The waiting reason or its message differs from the stored status. */
     waitReasonChanged: ({ context }, waiting: { reason: string; message: string }) =>
       context.status.reason !== waiting.reason || context.status.message !== clip(waiting.message),
     /** There is no backoff, or it is over. */
-    isDue: ({ context }, { now }: { now: number }) => moves.isDue(context.status, now),
+    isDue: ({ context }, { now }: { now: number }) => updates.isDue(context.status, now),
     /** The policy has an attempt left and the reason is one that may be retried. */
     retryAllowed: ({ context }, failure: { reason: RunFailureReason; retry: Retry }) =>
       isRetried(
@@ -104,34 +104,34 @@ const base = setup({
   },
 });
 
-const chart = base.createStateConfig({
+const statechart = base.createStateConfig({
   states: {
     Pending: {
       description: "The Run is waiting to be assigned to a Pod, either for the first time or for another attempt.",
       on: {
         CANCEL: {
           target: "Cancelled",
-          actions: write(moves.cancel),
+          actions: write(updates.cancel),
           description: "Termination was requested before the Run was scheduled.",
           meta: { writer: "scheduler", reason: "Cancelled" },
         },
         INVALID: {
           target: "Failed",
-          actions: write(moves.fail),
+          actions: write(updates.fail),
           description: "The Run's resource requests can never be satisfied.",
           meta: { writer: "scheduler", reason: "InvalidResources" },
         },
         ASSIGN: {
           guard: { type: "isDue", params: ({ event }) => event },
           target: "Scheduled",
-          actions: write(moves.assignTo),
+          actions: write(updates.assignTo),
           description:
             "The scheduler has chosen a Pod. status.assignmentEpoch is incremented, and status.reason is cleared.",
           meta: { writer: "scheduler" },
         },
         WAIT: {
           guard: { type: "waitReasonChanged", params: ({ event }) => event },
-          actions: write(moves.wait),
+          actions: write(updates.wait),
           description: "No Pod can accept the Run. The status reports the reason.",
           meta: {
             writer: "scheduler",
@@ -155,14 +155,14 @@ const chart = base.createStateConfig({
           {
             guard: "isResuming",
             target: "Paused",
-            actions: write(moves.failToResume),
+            actions: write(updates.failToResume),
             description: "The session cannot be resumed without its Runtime. Its saved files are kept.",
             meta: { writer: "controller", reason: "ResumeFailed" },
           },
           {
             guard: "wasScheduled",
             target: "Failed",
-            actions: write(moves.fail, { reason: "RuntimeDeleted" }),
+            actions: write(updates.fail, { reason: "RuntimeDeleted" }),
             description:
               "The Run's Runtime was deleted. This applies only to Runs that were scheduled before; other Runs wait for the Runtime.",
             meta: { writer: "controller", reason: "RuntimeDeleted" },
@@ -175,34 +175,34 @@ const chart = base.createStateConfig({
       on: {
         CLAIM: {
           target: "Running",
-          actions: write(moves.claim),
+          actions: write(updates.claim),
           description: "The agent claims the Run. The attempt number is incremented before anything starts.",
           meta: { writer: "agent" },
         },
         TAKE_BACK: {
           target: "Pending",
-          actions: write(moves.unassign, { reason: "TakenBack", message: "the Pod did not claim the Run in time" }),
+          actions: write(updates.unassign, { reason: "TakenBack", message: "the Pod did not claim the Run in time" }),
           description:
             "The agent did not claim the Run in time. The Run is rescheduled, and this does not count as an attempt.",
           meta: { writer: "scheduler", reason: "TakenBack" },
         },
         HAND_BACK: {
           target: "Pending",
-          actions: write(moves.unassign, { reason: "HandedBack" }),
+          actions: write(updates.unassign, { reason: "HandedBack" }),
           description:
             "The Pod is full or is not accepting new work. The Run is rescheduled, and this does not count as an attempt.",
           meta: { writer: "agent", reason: "HandedBack" },
         },
         POD_LOST: {
           target: "Pending",
-          actions: write(moves.unassign),
+          actions: write(updates.unassign),
           description:
             "The Pod was lost before its agent claimed the Run. The Run is rescheduled, and this does not count as an attempt.",
           meta: { writer: "controller", reason: ["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"] },
         },
         CANCEL: {
           target: "Cancelled",
-          actions: write(moves.cancel),
+          actions: write(updates.cancel),
           description: "Termination was requested before the agent claimed the Run.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
@@ -213,19 +213,19 @@ const chart = base.createStateConfig({
       on: {
         SUCCEED: {
           target: "Succeeded",
-          actions: write(moves.succeed),
+          actions: write(updates.succeed),
           description: "The program exited with code 0, and its outputs and artifacts are stored.",
           meta: { writer: "agent", reason: "Completed" },
         },
         CHECKPOINT: {
-          actions: write(moves.checkpoint),
+          actions: write(updates.checkpoint),
           description:
             "A slow item holds up a chunk of a Batch. The agent records the finished items, and returns the rest.",
           meta: { writer: "agent" },
         },
         SERVE: {
           target: "Ready",
-          actions: write(moves.serve),
+          actions: write(updates.serve),
           description: "The session or function is ready to accept requests.",
           meta: { writer: "agent", reason: "Serving" },
         },
@@ -233,14 +233,14 @@ const chart = base.createStateConfig({
           {
             guard: "isResuming",
             target: "Paused",
-            actions: write(moves.failToResume),
+            actions: write(updates.failToResume),
             description: "The session could not be started again. Its saved files are kept.",
             meta: { writer: "agent", reason: "ResumeFailed" },
           },
           {
             guard: { type: "retryAllowed", params: ({ event }) => event },
             target: "Pending",
-            actions: write(moves.retry),
+            actions: write(updates.retry),
             description:
               "The attempt failed, and the retry policy allows another. The assignment is cleared, and the backoff begins.",
             meta: {
@@ -262,13 +262,13 @@ const chart = base.createStateConfig({
           {
             guard: { type: "timedOut", params: ({ event }) => event },
             target: "Timeout",
-            actions: write(moves.fail),
+            actions: write(updates.fail),
             description: "The last attempt exceeded spec.timeout, and its processes have exited.",
             meta: { writer: "agent", reason: "Timeout" },
           },
           {
             target: "Failed",
-            actions: write(moves.fail),
+            actions: write(updates.fail),
             description: "The last allowed attempt failed, or the failure is not retryable.",
             meta: {
               writer: "agent",
@@ -296,27 +296,27 @@ const chart = base.createStateConfig({
           {
             guard: "isResuming",
             target: "Paused",
-            actions: write(moves.failToResume),
+            actions: write(updates.failToResume),
             description: "The Pod was lost before the session was Ready again. Its saved files are kept.",
             meta: { writer: "controller", reason: "ResumeFailed" },
           },
           {
             guard: { type: "retryAllowed", params: ({ event }) => event },
             target: "Pending",
-            actions: write(moves.retry),
+            actions: write(updates.retry),
             description: "The Pod or its agent was lost, and the retry policy allows another attempt.",
             meta: { writer: "controller", reason: ["PodDeleted", "PodEvicted", "NodeLost"] },
           },
           {
             target: "Failed",
-            actions: write(moves.fail),
+            actions: write(updates.fail),
             description: "The Pod or its agent was lost, and no attempts are left.",
             meta: { writer: "controller", reason: ["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"] },
           },
         ],
         CANCEL: {
           target: "Cancelled",
-          actions: write(moves.cancel),
+          actions: write(updates.cancel),
           description: "Termination was requested, and the processes of the attempt have exited.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
@@ -332,26 +332,26 @@ const chart = base.createStateConfig({
           on: {
             SERVE: {
               guard: { type: "movedTo", params: ({ event }) => event },
-              actions: write(moves.serve),
+              actions: write(updates.serve),
               description: "The agent has restarted and has a new address.",
               meta: { writer: "agent", reason: "Serving" },
             },
             FINALIZE: {
               target: "Finalizing",
-              actions: write(moves.finalize),
+              actions: write(updates.finalize),
               description: "A drain was requested.",
               meta: { writer: "agent", reason: "Finalizing" },
             },
             PAUSE: {
               target: "Paused",
-              actions: write(moves.pause),
+              actions: write(updates.pause),
               description:
                 "A pause was requested. The session's files are saved and its processes have exited, so the assignment is cleared.",
               meta: { writer: "agent" },
             },
             PAUSE_FAILED: {
               guard: { type: "isNewFailure", params: ({ event }) => event },
-              actions: write(moves.failToPause),
+              actions: write(updates.failToPause),
               description: "A pause was requested, but the files could not be saved. The session stays open.",
               meta: { writer: "agent", reason: "PauseFailed" },
             },
@@ -363,7 +363,7 @@ const chart = base.createStateConfig({
           on: {
             SUCCEED: {
               target: "Succeeded",
-              actions: write(moves.succeed),
+              actions: write(updates.succeed),
               description: "All requests have finished, and the results are stored.",
               meta: { writer: "agent", reason: "Completed" },
             },
@@ -375,14 +375,14 @@ const chart = base.createStateConfig({
           {
             guard: { type: "timedOut", params: ({ event }) => event },
             target: "Timeout",
-            actions: write(moves.fail),
+            actions: write(updates.fail),
             description:
               "spec.timeout, leaseTimeoutSeconds or idleTimeoutSeconds has expired, and the Run's processes have exited.",
             meta: { writer: "agent", reason: "Timeout" },
           },
           {
             target: "Failed",
-            actions: write(moves.fail),
+            actions: write(updates.fail),
             description: "The session or function cannot continue, or its results cannot be stored.",
             meta: {
               writer: "agent",
@@ -399,13 +399,13 @@ const chart = base.createStateConfig({
         ],
         POD_LOST: {
           target: "Failed",
-          actions: write(moves.fail),
+          actions: write(updates.fail),
           description: "The Pod was lost, along with the state of the session or function.",
           meta: { writer: "controller", reason: ["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"] },
         },
         CANCEL: {
           target: "Cancelled",
-          actions: write(moves.cancel),
+          actions: write(updates.cancel),
           description: "Termination was requested, and the Run's processes have exited.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
@@ -416,14 +416,14 @@ const chart = base.createStateConfig({
       on: {
         CANCEL: {
           target: "Cancelled",
-          actions: write(moves.cancel),
+          actions: write(updates.cancel),
           description: "Termination was requested. The saved files are discarded.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
         RESUME: {
           guard: { type: "isNewRequest", params: ({ event }) => event },
           target: "Pending",
-          actions: write(moves.resume),
+          actions: write(updates.resume),
           description:
             "spec.paused is no longer true. The session is scheduled again, and starts with its saved files.",
           meta: { writer: "controller" },
@@ -443,7 +443,7 @@ export const runMachine = base.createMachine({
   description: "A Run is scheduled to a Runtime Pod, executed there, and retried according to its retry policy.",
   context: { status: {} },
   initial: "Pending",
-  states: flatten(chart),
+  states: flatten(statechart),
 });
 
 export type RunSnapshot = SnapshotFrom<typeof runMachine>;

@@ -48,7 +48,7 @@ export function wait(fields: RunFields, why: { reason: WaitingReason; message: s
 
 /** Assigns a Pod. The epoch distinguishes this assignment from every earlier one. */
 export function assignTo(fields: RunFields, to: { pod: string; podUID: string }): RunFields {
-  const { nextAttemptTime: _, ...rest } = silent(fields);
+  const { nextAttemptTime: _, ...rest } = withoutWaitReason(fields);
   return {
     ...rest,
     assignedPod: to.pod,
@@ -91,14 +91,14 @@ export function retry(fields: RunFields, failure: Failure & { retry: Retry }): R
 export function serve(fields: RunFields, at: { endpoint: RunEndpoint; now: number }): RunFields {
   const message = "accepting requests";
   const ready = { type: "Ready", status: "True", reason: "Serving", message } as const;
-  const { snapshot: _, ...rest } = silent(fields);
+  const { snapshot: _, ...rest } = withoutWaitReason(fields);
   return { ...rest, endpoint: at.endpoint, conditions: [...setCondition(rest.conditions, ready, at.now)] };
 }
 
 /** Records that the Run accepts no new requests. */
-export function finalize(fields: RunFields, asked: { message: string; now: number }): RunFields {
-  const ready = { type: "Ready", status: "False", reason: "Finalizing", message: clip(asked.message) } as const;
-  return { ...fields, conditions: [...setCondition(fields.conditions, ready, asked.now)] };
+export function finalize(fields: RunFields, event: { message: string; now: number }): RunFields {
+  const ready = { type: "Ready", status: "False", reason: "Finalizing", message: clip(event.message) } as const;
+  return { ...fields, conditions: [...setCondition(fields.conditions, ready, event.now)] };
 }
 
 /** Releases the Pod of a session whose files are saved. */
@@ -114,7 +114,7 @@ export function failToPause(fields: RunFields, failure: { message: string; gener
 
 /** Records the generation at once, because the resume can fail before this status is written. */
 export function resume(fields: RunFields, { generation }: { generation: number }): RunFields {
-  return { ...silent(fields), observedGeneration: generation };
+  return { ...withoutWaitReason(fields), observedGeneration: generation };
 }
 
 /** Returns a session to Paused, with the files that were saved when it was paused. */
@@ -130,7 +130,7 @@ export function succeed(
 ): RunFields {
   const { exitCode, artifactRefs, chunk, now } = result;
   return {
-    ...ended(silent(fields), "True", "Completed", "the program exited with code 0", now),
+    ...ended(withoutWaitReason(fields), "True", "Completed", "the program exited with code 0", now),
     exitCode,
     ...written(result),
     ...(artifactRefs !== undefined && artifactRefs.length > 0 && { artifactRefs }),
@@ -148,7 +148,7 @@ export function fail(fields: RunFields, failure: Failure): RunFields {
   const { reason, exitCode, now } = failure;
   const message = clip(failure.message);
   return {
-    ...ended(silent(fields), "False", reason, message, now),
+    ...ended(withoutWaitReason(fields), "False", reason, message, now),
     reason,
     message,
     ...(exitCode !== undefined && { exitCode }),
@@ -157,11 +157,11 @@ export function fail(fields: RunFields, failure: Failure): RunFields {
 }
 
 /** Ends a Run that was terminated on request. */
-export function cancel(fields: RunFields, asked: Results & { message: string; now: number }): RunFields {
-  const { now } = asked;
-  const message = clip(asked.message);
-  const done = ended(silent(fields), "False", "Cancelled", message, now);
-  return { ...done, reason: "Cancelled", message, ...written(asked) };
+export function cancel(fields: RunFields, event: Results & { message: string; now: number }): RunFields {
+  const { now } = event;
+  const message = clip(event.message);
+  const done = ended(withoutWaitReason(fields), "False", "Cancelled", message, now);
+  return { ...done, reason: "Cancelled", message, ...written(event) };
 }
 
 function written({ outputs = {}, usage }: Results): Pick<RunFields, "outputs" | "usage"> {
@@ -169,14 +169,14 @@ function written({ outputs = {}, usage }: Results): Pick<RunFields, "outputs" | 
 }
 
 /** Removes the waiting reason from the status. */
-function silent(fields: RunFields): RunFields {
+function withoutWaitReason(fields: RunFields): RunFields {
   const { reason: _reason, message: _message, conditions, ...rest } = fields;
   const left = removeCondition(conditions, "Scheduled");
   return left.length === 0 ? rest : { ...rest, conditions: [...left] };
 }
 
 function withoutAssignment(fields: RunFields): RunFields {
-  const { assignedPod: _pod, assignedPodUID: _uid, ...rest } = silent(fields);
+  const { assignedPod: _pod, assignedPodUID: _uid, ...rest } = withoutWaitReason(fields);
   return rest;
 }
 

@@ -36,7 +36,7 @@ export type SessionOperationEffect =
   | { type: "transfer" }
   /** Interrupt the file operation. */
   | { type: "abort" }
-  /** Add a failure to the event log that says why the command never started. */
+  /** Add a failure to the event log that explains why the command never started. */
   | { type: "reportDequeued"; cause: StopCause }
   /** Cancel the timeout, and let the next queued command start. */
   | { type: "release" }

@@ -10,8 +10,8 @@ import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
 import { type StepCancelFacts, stepCancelGuards, stopsAtCleanupDeadline } from "../step/cancel.ts";
 import { newStep } from "../step/machine.ts";
-import { awaitsTurn, finished, type RetryEvent, type TurnEvent, turnGuards } from "../step/start.ts";
-import * as moves from "../step/status.ts";
+import { awaitsStart, finished, type RetryEvent, type StepStartEvent, stepStartGuards } from "../step/start.ts";
+import * as updates from "../step/status.ts";
 import { type ChainEvent, chainGuards, followsSteps, hasStopped } from "../work/chain.ts";
 import { type CleanupFacts, cleanupGuards, pausesCleanup, type SuspensionEvent } from "../work/cleanup.ts";
 
@@ -26,7 +26,7 @@ interface Start extends Pick<StepStatus, "jobStatus"> {
 
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type StepActionEvent =
-  | TurnEvent
+  | StepStartEvent
   | RetryEvent
   /** The step is due. */
   | ({ type: "DUE" } & Start)
@@ -39,10 +39,10 @@ export type StepActionEvent =
   /** The step's job is stopping. */
   | ({ type: "CANCEL" } & StepCancelFacts);
 
-const stepsOf = (fields: moves.StepFields): StepStatus[] => fields.steps ?? [];
+const stepsOf = (fields: updates.StepFields): StepStatus[] => fields.steps ?? [];
 
 /** Lists the steps of the Action. */
-function start(fields: moves.StepFields, { steps, jobStatus, now }: Start): moves.StepFields {
+function start(fields: updates.StepFields, { steps, jobStatus, now }: Start): updates.StepFields {
   return {
     ...fields,
     attempt: 1,
@@ -53,40 +53,40 @@ function start(fields: moves.StepFields, { steps, jobStatus, now }: Start): move
 }
 
 /** Records the Action's steps. */
-function setSteps(fields: moves.StepFields, { steps }: { steps: readonly ActionStepStatus[] }): moves.StepFields {
+function setSteps(fields: updates.StepFields, { steps }: { steps: readonly ActionStepStatus[] }): updates.StepFields {
   return { ...fields, steps: [...steps] };
 }
 
 /** Records the timeout, and starts the time for cleanup. */
-function timeOut(fields: moves.StepFields, { message, now }: { message: string; now: number }): moves.StepFields {
+function timeOut(fields: updates.StepFields, { message, now }: { message: string; now: number }): updates.StepFields {
   return { ...fields, reason: "Timeout", message: clip(message), stopTime: timestamp(now) };
 }
 
 /** Ends a step that timed out. The Action's remaining steps never start. */
-function failTimedOut(fields: moves.StepFields, when: moves.RunEnd & { continued?: boolean }): moves.StepFields {
+function failTimedOut(fields: updates.StepFields, when: updates.RunEnd & { continued?: boolean }): updates.StepFields {
   const { stopTime: _time, pauseTime: _pause, ...rest } = fields;
   const why = { ...when, reason: "Timeout", message: fields.message ?? "" } as const;
-  return moves.fail({ ...rest, steps: skipWaiting(stepsOf(fields), why) }, why);
+  return updates.fail({ ...rest, steps: skipWaiting(stepsOf(fields), why) }, why);
 }
 
 /** Ends a step that the workflow cancelled. */
-function cancel(fields: moves.StepFields, when: moves.RunEnd): moves.StepFields {
+function cancel(fields: updates.StepFields, when: updates.RunEnd): updates.StepFields {
   const why = { reason: "StepFailed", message: "the step that uses the Action was stopped", now: when.now } as const;
   return {
-    ...moves.cancel(fields, { ...when, message: "the step was cancelled because its job was stopping" }),
+    ...updates.cancel(fields, { ...when, message: "the step was cancelled because its job was stopping" }),
     steps: skipWaiting(stepsOf(fields), why),
   };
 }
 
-const chain = followsSteps(moves);
+const chain = followsSteps(updates);
 
 /** The lifecycle of a step that uses an Action. The Action's steps run in order. */
 export const stepActionMachine = setup({
-  types: {} as StoredTypes<moves.StepFields, StepActionEvent>,
+  types: {} as StoredTypes<updates.StepFields, StepActionEvent>,
   guards: {
     ...chainGuards,
     ...cleanupGuards,
-    ...turnGuards,
+    ...stepStartGuards,
     ...stepCancelGuards,
     /** A step differs from the stored status. */
     stepsChanged: ({ context }, { steps }: { steps: readonly ActionStepStatus[] }) =>
@@ -104,7 +104,7 @@ export const stepActionMachine = setup({
     Waiting: {
       description: "The step is waiting for its job to start, or for earlier steps to finish.",
       on: {
-        TURN_SEEN: awaitsTurn,
+        TURN_SEEN: awaitsStart,
         DUE: {
           target: "Running",
           actions: write(start),
@@ -168,7 +168,7 @@ export const stepActionMachine = setup({
             meta: { writer: "controller", reason: "Cancelled" },
           },
         ],
-        SUSPENSION_SEEN: pausesCleanup<moves.StepFields>(),
+        SUSPENSION_SEEN: pausesCleanup<updates.StepFields>(),
       },
     },
     ...withParent("Finished", finished, {

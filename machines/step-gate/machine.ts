@@ -7,8 +7,8 @@ import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
-import { awaitsTurn, finished, type RetryEvent, type TurnEvent, turnGuards } from "../step/start.ts";
-import * as moves from "../step/status.ts";
+import { awaitsStart, finished, type RetryEvent, type StepStartEvent, stepStartGuards } from "../step/start.ts";
+import * as updates from "../step/status.ts";
 import { failsToStart } from "../work/start.ts";
 
 /** The facts about a gate that has approvers. */
@@ -20,12 +20,12 @@ interface Restriction {
 
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type StepGateEvent =
-  | TurnEvent
+  | StepStartEvent
   | RetryEvent
   /** The job has reached the gate. `deadline` is when the wait ends (RFC 3339), and `message` explains the wait. */
   | { type: "DUE"; deadline?: string; message?: string; restriction?: Restriction; now: number }
   /** The gate is due, but a value in its message does not exist. */
-  | { type: "CANNOT_START"; reason: moves.CannotStartReason; message: string; now: number }
+  | { type: "CANNOT_START"; reason: updates.CannotStartReason; message: string; now: number }
   /** The gate's duration has elapsed. `outputs` are the defaults. If one is missing, `message` names it instead. */
   | { type: "DEADLINE_PASSED"; outputs?: Record<string, string>; message: string; now: number }
   /** A Resume WorkflowAction selected the gate. `outputs` are its final outputs, and `user` is the verified approver. */
@@ -36,7 +36,7 @@ export type StepGateEvent =
   | { type: "CANCEL"; now: number };
 
 /** Starts waiting, and records what the gate is waiting for. */
-function wait(fields: moves.StepFields, event: Extract<StepGateEvent, { type: "DUE" }>): moves.StepFields {
+function wait(fields: updates.StepFields, event: Extract<StepGateEvent, { type: "DUE" }>): updates.StepFields {
   const { deadline, message = "waiting to be resumed", restriction, now } = event;
   const gate = { ...(deadline !== undefined && { deadline }), ...(restriction && { restricted: true }) };
   return {
@@ -50,20 +50,20 @@ function wait(fields: moves.StepFields, event: Extract<StepGateEvent, { type: "D
 }
 
 /** Opens the gate, and records who approved it. */
-function approve(fields: moves.StepFields, event: Extract<StepGateEvent, { type: "RESUME" }>): moves.StepFields {
-  const opened = moves.succeed(fields, event);
+function approve(fields: updates.StepFields, event: Extract<StepGateEvent, { type: "RESUME" }>): updates.StepFields {
+  const opened = updates.succeed(fields, event);
   return event.user ? { ...opened, gate: { ...fields.gate, approvedBy: event.user } } : opened;
 }
 
 /** Fails the gate, and records who rejected it. */
-function reject(fields: moves.StepFields, event: Extract<StepGateEvent, { type: "FAIL" }>): moves.StepFields {
-  const failed = moves.fail(fields, event);
+function reject(fields: updates.StepFields, event: Extract<StepGateEvent, { type: "FAIL" }>): updates.StepFields {
+  const failed = updates.fail(fields, event);
   return event.user ? { ...failed, gate: { ...fields.gate, rejectedBy: event.user } } : failed;
 }
 
-/** Fails the gate without its default outputs, which later steps could mistake for an answer. */
-function expire(fields: moves.StepFields, { now }: { now: number }): moves.StepFields {
-  return moves.fail(fields, {
+/** Fails the gate without its default outputs, which later steps could mistake for an approval. */
+function expire(fields: updates.StepFields, { now }: { now: number }): updates.StepFields {
+  return updates.fail(fields, {
     reason: "ApprovalTimedOut",
     message: "the gate was not approved before its deadline",
     now,
@@ -72,9 +72,9 @@ function expire(fields: moves.StepFields, { now }: { now: number }): moves.StepF
 
 /** The lifecycle of a gate, which is a step that waits for a Resume or for its deadline. */
 export const stepGateMachine = setup({
-  types: {} as StoredTypes<moves.StepFields, StepGateEvent>,
+  types: {} as StoredTypes<updates.StepFields, StepGateEvent>,
   guards: {
-    ...turnGuards,
+    ...stepStartGuards,
     /** The gate excludes the users who submitted the run or changed its inputs, and one of them was not recorded. */
     excludesUnknownUser: (_, { restriction }: { restriction?: Restriction }) =>
       restriction?.excludesSubmitter === true && !restriction.authorsAreKnown,
@@ -92,13 +92,13 @@ export const stepGateMachine = setup({
     Waiting: {
       description: "The gate is waiting for its job to start, or for earlier steps to finish.",
       on: {
-        TURN_SEEN: awaitsTurn,
-        CANNOT_START: failsToStart(moves.fail),
+        TURN_SEEN: awaitsStart,
+        CANNOT_START: failsToStart(updates.fail),
         DUE: [
           {
             guard: { type: "excludesUnknownUser", params: ({ event }) => event },
             target: "Failed",
-            actions: write(moves.fail, {
+            actions: write(updates.fail, {
               reason: "SubmitterUnknown",
               message: "the gate has excludeSubmitter, but it is not known who submitted the run or changed its inputs",
             }),
@@ -131,7 +131,7 @@ export const stepGateMachine = setup({
         },
         CANCEL: {
           target: "Cancelled",
-          actions: write(moves.cancel, { message: "the gate was cancelled because its job was stopping" }),
+          actions: write(updates.cancel, { message: "the gate was cancelled because its job was stopping" }),
           description: "The job is stopping. The gate has no processes to stop, so it is cancelled immediately.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
@@ -146,13 +146,13 @@ export const stepGateMachine = setup({
           {
             guard: { type: "outputsHaveDefaults", params: ({ event }) => event },
             target: "Succeeded",
-            actions: write(moves.succeed),
+            actions: write(updates.succeed),
             description: "The gate opens with the default values of its outputs.",
             meta: { writer: "controller" },
           },
           {
             target: "Failed",
-            actions: write(moves.fail, { reason: "InvalidOutputParameters" }),
+            actions: write(updates.fail, { reason: "InvalidOutputParameters" }),
             description: "The deadline passed while an output had no value.",
             meta: { writer: "controller", reason: "InvalidOutputParameters" },
           },

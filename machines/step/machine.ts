@@ -7,28 +7,28 @@ import { write } from "../lib/write.ts";
 import { type AbsenceEvent, childGuards, followsChild } from "../work/child.ts";
 import { failsToStart } from "../work/start.ts";
 import { type StepCancelFacts, stepCancelGuards, stopsAtCleanupDeadline } from "./cancel.ts";
-import { awaitsTurn, finished, type RetryEvent, type TurnEvent, turnGuards } from "./start.ts";
-import * as moves from "./status.ts";
+import { awaitsStart, finished, type RetryEvent, type StepStartEvent, stepStartGuards } from "./start.ts";
+import * as updates from "./status.ts";
 
 /**
  * The events of a step that has one child Run. The workflow-run controller sends every event.
  * `now` is milliseconds since the epoch.
  */
 export type StepEvent =
-  | TurnEvent
+  | StepStartEvent
   | RetryEvent
   /** The step is due. `runName` is the name of the Run to create. */
   | { type: "DUE"; runName: string; now: number }
   /** The step is due, but no Run can be built from it. */
-  | { type: "CANNOT_START"; reason: moves.CannotStartReason; message: string; continued?: boolean; now: number }
+  | { type: "CANNOT_START"; reason: updates.CannotStartReason; message: string; continued?: boolean; now: number }
   /** The job, or the step that uses the Action, has ended. */
-  | { type: "PARENT_ENDED"; reason: moves.SkipReason; message: string; now: number }
+  | { type: "PARENT_ENDED"; reason: updates.SkipReason; message: string; now: number }
   /** The Run exists and has not ended. */
-  | ({ type: "CHILD_SEEN" } & moves.ChildObservation)
-  | ({ type: "CHILD_SUCCEEDED" } & moves.RunEnd)
+  | ({ type: "CHILD_SEEN" } & updates.ChildObservation)
+  | ({ type: "CHILD_SUCCEEDED" } & updates.RunEnd)
   /** `continued` is true if `continue-on-error` prevents the failure from failing the job. */
-  | ({ type: "CHILD_FAILED"; reason: moves.RunFailedReason; message: string; continued?: boolean } & moves.RunEnd)
-  | ({ type: "CHILD_CANCELLED"; message: string } & moves.RunEnd)
+  | ({ type: "CHILD_FAILED"; reason: updates.RunFailedReason; message: string; continued?: boolean } & updates.RunEnd)
+  | ({ type: "CHILD_CANCELLED"; message: string } & updates.RunEnd)
   /** The Run succeeded, and reported that the step's condition was false. */
   | { type: "CHILD_SKIPPED"; message: string; now: number }
   | AbsenceEvent<{ runName: string }>
@@ -53,22 +53,22 @@ export type StepEffect =
 const child = followsChild({
   nameOf: ({ runName }) => `Run ${runName}`,
   create: "createRun",
-  rename: moves.rename,
-  succeed: moves.succeed,
-  fail: moves.fail,
-  failReasons: moves.runFailedReasons,
+  rename: updates.rename,
+  succeed: updates.succeed,
+  fail: updates.fail,
+  failReasons: updates.runFailedReasons,
 });
 
 const skippedByRun = {
   target: "Skipped",
-  actions: write(moves.skipLate),
+  actions: write(updates.skipLate),
   description: "The Run of a GitHub step evaluated the step's condition, and the condition was false.",
   meta: { writer: "controller", reason: "ConditionNotMet" },
 } as const;
 
 /** The lifecycle of a step. It creates one child Run and follows it until it ends. */
 export const stepMachine = setup({
-  types: {} as StoredTypes<moves.StepFields, StepEvent, StepEffect>,
+  types: {} as StoredTypes<updates.StepFields, StepEvent, StepEffect>,
   actions: {
     createRun: emit(({ context }) => ({
       type: "createRun" as const,
@@ -88,10 +88,11 @@ export const stepMachine = setup({
   },
   guards: {
     ...childGuards,
-    ...turnGuards,
+    ...stepStartGuards,
     ...stepCancelGuards,
-    /** The Run is not recorded as seen yet, has a new waiting reason, or is being retried. */
-    childStatusChanged: ({ context }, seen: moves.ChildObservation) => moves.observationChanged(context.status, seen),
+    /** The Run is not recorded as existing yet, has a new waiting reason, or is being retried. */
+    childStatusChanged: ({ context }, event: updates.ChildObservation) =>
+      updates.observationChanged(context.status, event),
   },
 }).createMachine({
   id: "step",
@@ -102,19 +103,19 @@ export const stepMachine = setup({
     Waiting: {
       description: "The step is waiting for its job to start, or for earlier steps to finish.",
       on: {
-        TURN_SEEN: awaitsTurn,
-        CANNOT_START: failsToStart(moves.fail),
+        TURN_SEEN: awaitsStart,
+        CANNOT_START: failsToStart(updates.fail),
         DUE: {
           target: "Running",
-          actions: [write(moves.start), "createRun"],
+          actions: [write(updates.start), "createRun"],
           description: "The step starts. The controller records the name of the child Run and then creates it.",
           meta: { writer: "controller" },
         },
         PARENT_ENDED: {
           target: "Skipped",
-          actions: write(moves.skip),
+          actions: write(updates.skip),
           description: "The job, or the step that uses the Action, ended before this step could start.",
-          meta: { writer: "controller", reason: moves.skipReasons },
+          meta: { writer: "controller", reason: updates.skipReasons },
         },
       },
     },
@@ -125,7 +126,7 @@ export const stepMachine = setup({
         CHILD_FAILED: child.CHILD_FAILED,
         CHILD_CANCELLED: {
           target: "Failed",
-          actions: write(moves.fail, { reason: "Cancelled" }),
+          actions: write(updates.fail, { reason: "Cancelled" }),
           description: "A user or another program cancelled the step's Run.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
@@ -144,21 +145,21 @@ export const stepMachine = setup({
         CHILD_REFUSED: child.CHILD_REFUSED,
         WORKSPACE_LOST: {
           target: "Failed",
-          actions: write(moves.fail, { reason: "WorkspaceLost" }),
+          actions: write(updates.fail, { reason: "WorkspaceLost" }),
           description: "The job's files were lost before the Run's first or next attempt could start.",
           meta: { writer: "controller", reason: "WorkspaceLost" },
         },
         EMPTY_WORKSPACE_LOST: [
           {
             guard: "hasNamesLeft",
-            actions: ["deleteRun", write(moves.rename), "createRun"],
+            actions: ["deleteRun", write(updates.rename), "createRun"],
             description:
               "The workspace was lost before anything ran in it. The step gets a new Run in the new workspace.",
             meta: { writer: "controller" },
           },
           {
             target: "Failed",
-            actions: write(moves.fail, { reason: "WorkspaceLost" }),
+            actions: write(updates.fail, { reason: "WorkspaceLost" }),
             description: "The workspace was lost repeatedly before anything could run in it.",
             meta: { writer: "controller", reason: "WorkspaceLost" },
           },
@@ -166,7 +167,7 @@ export const stepMachine = setup({
         CHILD_MISSING: child.CHILD_MISSING,
         CHILD_SEEN: {
           guard: { type: "childStatusChanged", params: ({ event }) => event },
-          actions: write(moves.see),
+          actions: write(updates.see),
           description: "The Run exists. If the Run is waiting, the step reports why.",
           meta: { writer: "controller" },
         },
@@ -177,26 +178,26 @@ export const stepMachine = setup({
       on: {
         CHILD_SUCCEEDED: {
           target: "Succeeded",
-          actions: write(moves.succeed),
+          actions: write(updates.succeed),
           description: "The Run succeeded before it could be terminated.",
           meta: { writer: "controller" },
         },
         CHILD_FAILED: {
           target: "Failed",
-          actions: write(moves.fail),
+          actions: write(updates.fail),
           description: "The Run failed before it could be terminated.",
-          meta: { writer: "controller", reason: moves.runFailedReasons },
+          meta: { writer: "controller", reason: updates.runFailedReasons },
         },
         CHILD_CANCELLED: {
           target: "Cancelled",
-          actions: write(moves.cancel),
+          actions: write(updates.cancel),
           description: "The Run has terminated as requested.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
         CHILD_SKIPPED: skippedByRun,
         CHILD_MISSING: {
           target: "Cancelled",
-          actions: write(moves.cancelMissing),
+          actions: write(updates.cancelMissing),
           description: "There is no Run to terminate.",
           meta: { writer: "controller", reason: "Cancelled" },
         },

@@ -3,83 +3,84 @@ import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { write } from "../lib/write.ts";
 import { type CleanupFacts, isCleaningUp } from "../work/cleanup.ts";
 import { facts, type IfResult, ifGuards } from "../work/start.ts";
-import * as moves from "./status.ts";
+import * as updates from "./status.ts";
 
-/** The surroundings of a step whose predecessors have all finished. */
-export interface Turn extends IfResult, Required<CleanupFacts> {
+/** The facts about a step whose predecessors have all finished. */
+export interface StepStartFacts extends IfResult, Required<CleanupFacts> {
   readonly job: Pick<JobStatus, "phase" | "reason"> & { readonly message: string };
   readonly isSuspended: boolean;
-  /** The parent has to end, and is notified later in this pass. */
+  /** The parent has to end, and is notified later in this reconcile. */
   readonly isAboutToEnd: boolean;
   readonly isGate: boolean;
   /** The first earlier step that did not succeed. */
   readonly failedStep?: string;
 }
 
-export type TurnEvent =
+export type StepStartEvent =
   /** All earlier steps have finished. */
-  { type: "TURN_SEEN" } & Turn;
+  { type: "TURN_SEEN" } & StepStartFacts;
 
-const isExcludedFromCleanup = ({ stopping, checksStatus, isGate }: Turn): boolean =>
+const isExcludedFromCleanup = ({ stopping, checksStatus, isGate }: StepStartFacts): boolean =>
   stopping.length > 0 && (!checksStatus || isGate);
 
-export const turnGuards = {
+export const stepStartGuards = {
   ...ifGuards,
   /**
    * The job is not running steps, the run is suspended, or the parent is about to end. In the last case, a step that would not
    * run anyway is not held, so that a job that is effectively done keeps its own result.
    */
-  jobIsHeldOrEnding: (_: unknown, turn: Turn) =>
-    (turn.job.phase !== "Running" && turn.job.phase !== "Stopping") ||
-    (turn.stopping.length > 0 && !isCleaningUp(turn)) ||
-    turn.isSuspended ||
-    (turn.isAboutToEnd && turn.value === true && !isExcludedFromCleanup(turn)),
+  jobIsHeldOrEnding: (_: unknown, event: StepStartFacts) =>
+    (event.job.phase !== "Running" && event.job.phase !== "Stopping") ||
+    (event.stopping.length > 0 && !isCleaningUp(event)) ||
+    event.isSuspended ||
+    (event.isAboutToEnd && event.value === true && !isExcludedFromCleanup(event)),
   /** The job is stopping, and the step is a gate or its `if` has no status function. */
-  isExcludedFromCleanup: (_: unknown, turn: Turn) => isExcludedFromCleanup(turn),
+  isExcludedFromCleanup: (_: unknown, event: StepStartFacts) => isExcludedFromCleanup(event),
   /** An earlier step did not succeed, and `if` has no status function. */
-  anEarlierStepFailed: (_: unknown, { failedStep, checksStatus }: Turn) => failedStep !== undefined && !checksStatus,
+  anEarlierStepFailed: (_: unknown, { failedStep, checksStatus }: StepStartFacts) =>
+    failedStep !== undefined && !checksStatus,
 };
 
-function skipWithJob(fields: moves.StepFields, { job, now }: Turn): moves.StepFields {
-  return moves.skip(fields, { reason: moves.skipReasonOf(job.reason), message: job.message, now });
+function skipWithJob(fields: updates.StepFields, { job, now }: StepStartFacts): updates.StepFields {
+  return updates.skip(fields, { reason: updates.skipReasonOf(job.reason), message: job.message, now });
 }
 
-function skipAfterFailure(fields: moves.StepFields, { failedStep, now }: Turn): moves.StepFields {
-  return moves.skip(fields, { reason: "StepFailed", message: `the earlier step ${failedStep} did not succeed`, now });
+function skipAfterFailure(fields: updates.StepFields, { failedStep, now }: StepStartFacts): updates.StepFields {
+  return updates.skip(fields, { reason: "StepFailed", message: `the earlier step ${failedStep} did not succeed`, now });
 }
 
 /** The branches of TURN_SEEN. The step may start if no branch applies. */
-export const awaitsTurn = [
+export const awaitsStart = [
   {
-    guard: { type: "jobIsHeldOrEnding", params: facts<Turn> },
+    guard: { type: "jobIsHeldOrEnding", params: facts<StepStartFacts> },
     description: "No step starts while the run is suspended, or while the job is ending without cleanup.",
     meta: { writer: "controller" },
   },
   {
-    guard: { type: "isExcludedFromCleanup", params: facts<Turn> },
+    guard: { type: "isExcludedFromCleanup", params: facts<StepStartFacts> },
     target: "Skipped",
     actions: write(skipWithJob),
     description: "The job is stopping, and this is not a cleanup step.",
-    meta: { writer: "controller", reason: moves.skipReasons },
+    meta: { writer: "controller", reason: updates.skipReasons },
   },
   {
-    guard: { type: "anEarlierStepFailed", params: facts<Turn> },
+    guard: { type: "anEarlierStepFailed", params: facts<StepStartFacts> },
     target: "Skipped",
     actions: write(skipAfterFailure),
     description: "An earlier step did not succeed.",
     meta: { writer: "controller", reason: "StepFailed" },
   },
   {
-    guard: { type: "ifIsFalse", params: facts<Turn> },
+    guard: { type: "ifIsFalse", params: facts<StepStartFacts> },
     target: "Skipped",
-    actions: write(moves.skip, { reason: "ConditionNotMet" }),
+    actions: write(updates.skip, { reason: "ConditionNotMet" }),
     description: "The `if` condition is false.",
     meta: { writer: "controller", reason: "ConditionNotMet" },
   },
   {
-    guard: { type: "ifIsInvalid", params: facts<Turn> },
+    guard: { type: "ifIsInvalid", params: facts<StepStartFacts> },
     target: "Failed",
-    actions: write(moves.fail, { reason: "ExpressionFailed" }),
+    actions: write(updates.fail, { reason: "ExpressionFailed" }),
     description: "The `if` condition cannot be evaluated.",
     meta: { writer: "controller", reason: "ExpressionFailed" },
   },
@@ -89,7 +90,7 @@ export type RetryEvent =
   /** The job's attempt has failed, and its `retry` setting allows another attempt. */
   { type: "JOB_RETRIED" };
 
-function reset({ name }: moves.StepFields): moves.StepFields {
+function reset({ name }: updates.StepFields): updates.StepFields {
   return { name };
 }
 

@@ -80,7 +80,7 @@ export function start(fields: StepFields, { runName }: { runName: string }): Ste
 
 /** Records a new name for the Run, because the previous name was taken or its Run never ran. */
 export function rename(fields: StepFields, { runName }: { runName: string }): StepFields {
-  const { startTime: _, ...rest } = silent(fields);
+  const { startTime: _, ...rest } = withoutWaitReason(fields);
   return { ...rest, runName, collision: (fields.collision ?? 0) + 1 };
 }
 
@@ -105,13 +105,13 @@ export function observationChanged(fields: StepFields, { attempt, reason, messag
 }
 
 /** Records that the Run exists, and why it is waiting. */
-export function see(fields: StepFields, seen: ChildObservation): StepFields {
+export function see(fields: StepFields, event: ChildObservation): StepFields {
   return {
-    ...silent(fields),
-    ...(seen.attempt !== undefined && { attempt: seen.attempt }),
-    startTime: fields.startTime ?? seen.startTime,
-    ...(seen.reason !== undefined && { reason: seen.reason }),
-    ...(seen.message !== undefined && { message: clip(seen.message) }),
+    ...withoutWaitReason(fields),
+    ...(event.attempt !== undefined && { attempt: event.attempt }),
+    startTime: fields.startTime ?? event.startTime,
+    ...(event.reason !== undefined && { reason: event.reason }),
+    ...(event.message !== undefined && { message: clip(event.message) }),
   };
 }
 
@@ -154,7 +154,7 @@ function ended(fields: StepFields, end: RunEnd): StepFields {
   const startTime = end.startTime ?? fields.startTime;
   const { outputs = {}, warnings = [] } = end;
   return {
-    ...silent(fields),
+    ...withoutWaitReason(fields),
     ...(startTime !== undefined && { startTime }),
     completionTime: end.completionTime ?? timestamp(end.now),
     ...(end.attempt !== undefined && end.attempt > 1 && { attempt: end.attempt }),
@@ -165,7 +165,7 @@ function ended(fields: StepFields, end: RunEnd): StepFields {
 }
 
 /** Removes the waiting reason from the status. */
-function silent(fields: StepFields): StepFields {
+function withoutWaitReason(fields: StepFields): StepFields {
   const { reason: _reason, message: _message, ...rest } = fields;
   return rest;
 }

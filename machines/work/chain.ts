@@ -8,7 +8,7 @@ import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step/status.ts";
 import { type CleanupFacts, isCleaningUp } from "./cleanup.ts";
 import { hasStepToStart, isActive, sumOfSteps } from "./derive.ts";
-import { facts, type Move, type Why } from "./start.ts";
+import { facts, type Update, type Why } from "./start.ts";
 
 /**
  * `outputs` contains the sequence's outputs that have a value. `continued` is true if `continue-on-error` tolerates a failure.
@@ -27,7 +27,7 @@ export type ChainEvent =
   | ({ type: "STEPS_ENDED" } & End & CleanupFacts);
 
 type WithSteps = { readonly steps?: StepStatus[] };
-type Of = { readonly context: { readonly status: WithSteps } };
+type GuardArgs = { readonly context: { readonly status: WithSteps } };
 
 /** Whether all steps have finished, and a step or an output has failed. */
 export function hasFailed({ steps = [] }: WithSteps, { reason }: StepsFinished): boolean {
@@ -41,21 +41,21 @@ export const hasStopped = ({ steps = [] }: WithSteps, event: CleanupFacts): bool
 
 /** Adds the cause of the failure to the event. The cause is the first unsuccessful step, unless an output has failed. */
 export const withCause =
-  <Fields extends WithSteps>(move: Move<Fields, Why>): Move<Fields, StepsFinished> =>
+  <Fields extends WithSteps>(update: Update<Fields, Why>): Update<Fields, StepsFinished> =>
   (fields, end) =>
-    move(fields, { ...causeOf(fields.steps ?? []), ...end });
+    update(fields, { ...causeOf(fields.steps ?? []), ...end });
 
 export const chainGuards = {
   /** Every step succeeded, was skipped, or failed with `continue-on-error`. */
-  everyStepSucceeded: ({ context }: Of) => sumOfSteps(context.status.steps ?? []) === "Succeeded",
+  everyStepSucceeded: ({ context }: GuardArgs) => sumOfSteps(context.status.steps ?? []) === "Succeeded",
   /** All steps have finished, and a step did not succeed or an output cannot be recorded. */
-  aStepOrOutputFailed: ({ context }: Of, end: StepsFinished) => hasFailed(context.status, end),
+  aStepOrOutputFailed: ({ context }: GuardArgs, end: StepsFinished) => hasFailed(context.status, end),
   /** A step is running, suspended or stopping. */
-  aStepIsActive: ({ context }: Of) => (context.status.steps ?? []).some(isActive),
+  aStepIsActive: ({ context }: GuardArgs) => (context.status.steps ?? []).some(isActive),
   /** No step is running, suspended or stopping, and no waiting step may still clean up. */
-  noStepIsActive: ({ context }: Of, event: CleanupFacts) => hasStopped(context.status, event),
+  noStepIsActive: ({ context }: GuardArgs, event: CleanupFacts) => hasStopped(context.status, event),
   /** No step is active, and another step that needs the files has yet to start. */
-  hasStepToStart: ({ context }: Of) => hasStepToStart(context.status.steps ?? []),
+  hasStepToStart: ({ context }: GuardArgs) => hasStepToStart(context.status.steps ?? []),
 };
 
 /** Returns the transitions that leave Running when the steps end. */
@@ -63,10 +63,10 @@ export function followsSteps<Fields extends WithSteps>({
   succeed,
   fail,
 }: {
-  readonly succeed: Move<Fields, End>;
-  readonly fail: Move<Fields, Why>;
+  readonly succeed: Update<Fields, End>;
+  readonly fail: Update<Fields, Why>;
 }) {
-  const giveUp: Move<Fields, Why<"WorkspaceLost">> = (fields, why) =>
+  const giveUp: Update<Fields, Why<"WorkspaceLost">> = (fields, why) =>
     fail({ ...fields, steps: skipWaiting(fields.steps ?? [], why) }, why);
   return {
     STEPS_FINISHED: [

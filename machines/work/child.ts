@@ -5,7 +5,7 @@
 import type { Reason } from "#api/reasons.ts";
 import { write } from "../lib/write.ts";
 import { hasNamesLeft } from "../step/status.ts";
-import type { Move, Why } from "./start.ts";
+import type { Update, Why } from "./start.ts";
 
 /** Events that explain why the child does not exist. `Name` holds the next name to try. */
 export type AbsenceEvent<Name> =
@@ -16,13 +16,15 @@ export type AbsenceEvent<Name> =
   /** The API server rejected the child. */
   | { type: "CHILD_REFUSED"; message: string; now: number };
 
-type Of = { readonly context: { readonly status: { readonly startTime?: string; readonly collision?: number } } };
+type GuardArgs = {
+  readonly context: { readonly status: { readonly startTime?: string; readonly collision?: number } };
+};
 
 export const childGuards = {
   /** The child was recorded as existing, so it must have been deleted. */
-  childWasObserved: ({ context }: Of) => context.status.startTime !== undefined,
+  childWasObserved: ({ context }: GuardArgs) => context.status.startTime !== undefined,
   /** Not every name has been tried. */
-  hasNamesLeft: ({ context }: Of) => hasNamesLeft(context.status),
+  hasNamesLeft: ({ context }: GuardArgs) => hasNamesLeft(context.status),
 };
 
 interface Child<Fields, Name, Create> {
@@ -30,9 +32,9 @@ interface Child<Fields, Name, Create> {
   readonly nameOf: (fields: Fields) => string;
   /** The effect that creates the child which the status names. */
   readonly create: Create;
-  readonly rename: Move<Fields, Name>;
-  readonly succeed: Move<Fields, { now: number }>;
-  readonly fail: Move<Fields, Why>;
+  readonly rename: Update<Fields, Name>;
+  readonly succeed: Update<Fields, { now: number }>;
+  readonly fail: Update<Fields, Why>;
   readonly failReasons: readonly Reason[];
 }
 
@@ -41,7 +43,7 @@ export function followsChild<Fields extends object, Name extends object, const C
   child: Child<Fields, Name, Create>,
 ) {
   const { create, fail } = child;
-  const failDeleted: Move<Fields, { now: number }> = (fields, { now }) =>
+  const failDeleted: Update<Fields, { now: number }> = (fields, { now }) =>
     fail(fields, { reason: "ChildDeleted", message: `${child.nameOf(fields)} was deleted before it finished`, now });
   return {
     CHILD_SUCCEEDED: {

@@ -8,7 +8,7 @@ import { facts } from "./start.ts";
 export const cleanupMs = 300_000;
 
 type CleanupTimes = Pick<JobStatus, "stopTime" | "pauseTime">;
-type Of = { readonly context: { readonly status: CleanupTimes } };
+type GuardArgs = { readonly context: { readonly status: CleanupTimes } };
 
 /** The facts about a stopping job, or about a stopping step that uses an Action. */
 export interface StoppingParent {
@@ -44,10 +44,10 @@ export type SuspensionEvent =
 
 export const cleanupGuards = {
   /** The run is suspended, and the time for cleanup is still counting. */
-  suspendedDuringCleanup: ({ context: { status } }: Of, { isSuspended }: SuspensionEvent) =>
+  suspendedDuringCleanup: ({ context: { status } }: GuardArgs, { isSuspended }: SuspensionEvent) =>
     isSuspended && status.stopTime !== undefined && status.pauseTime === undefined,
   /** The run is no longer suspended, and the time for cleanup is paused. */
-  resumedDuringCleanup: ({ context: { status } }: Of, { isSuspended }: SuspensionEvent) =>
+  resumedDuringCleanup: ({ context: { status } }: GuardArgs, { isSuspended }: SuspensionEvent) =>
     !isSuspended && status.pauseTime !== undefined,
 };
 

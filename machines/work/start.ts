@@ -1,10 +1,10 @@
-/** The transitions that jobs and steps share: both wait for their turn, and may never start. */
+/** The transitions that jobs and steps share: both wait until they are due, and may never start. */
 import type { Reason } from "#api/reasons.ts";
 import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step/status.ts";
 
 /** The status update of a transition: the fields after an event. */
-export type Move<Fields, Event> = (fields: Fields, event: Event) => Fields;
+export type Update<Fields, Event> = (fields: Fields, event: Event) => Fields;
 
 /** The explanation of an unsuccessful end. */
 export interface Why<Of extends Reason = Reason> {
@@ -36,7 +36,7 @@ export const ifGuards = {
 };
 
 /** Returns the transition for a job or step whose inputs cannot be resolved. */
-export function failsToStart<Fields extends object>(fail: Move<Fields, Why<(typeof cannotStartReasons)[number]>>) {
+export function failsToStart<Fields extends object>(fail: Update<Fields, Why<(typeof cannotStartReasons)[number]>>) {
   return {
     target: "Failed",
     actions: write(fail),

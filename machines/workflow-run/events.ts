@@ -1,7 +1,7 @@
 import type { ActionHistoryEntry, AppliedAction, JobStatus, Trigger } from "#api/kinds/workflow-run.ts";
 import type { OutputsFailedReason } from "../job/status.ts";
 import type { ParentEnding } from "./parent.ts";
-import type * as moves from "./status.ts";
+import type * as updates from "./status.ts";
 
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type WorkflowRunEvent =
@@ -17,9 +17,9 @@ export type WorkflowRunEvent =
       now: number;
     }
   /** The workflow is invalid, or refers to something that does not exist. */
-  | { type: "INVALID"; reason: moves.InvalidReason; message: string; now: number }
+  | { type: "INVALID"; reason: updates.InvalidReason; message: string; now: number }
   /** The updated jobs and concurrency group entries, as computed by their statecharts. */
-  | ({ type: "JOBS" } & moves.Members)
+  | ({ type: "JOBS" } & updates.Members)
   /** Derived: every job succeeded (see derive.ts). `outputs` are the run's outputs. */
   | { type: "JOBS_SUCCEEDED"; outputs?: Record<string, string>; now: number }
   /** Every job succeeded, but an output of the run has no value or is too large. */
@@ -63,7 +63,7 @@ export type WorkflowRunEvent =
       displayName?: string;
       trigger?: Trigger;
       suspend?: boolean;
-      shutdown?: moves.Shutdown;
+      shutdown?: updates.Shutdown;
       now: number;
     }
   /** The results of the WorkflowActions that this reconcile processed, to be stored together with their effects. */

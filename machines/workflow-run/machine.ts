@@ -11,21 +11,21 @@ import { cannotStartReasons } from "../step/status.ts";
 import { hasCleanupJobs, hasUnlimitedCleanup, isActive, sumOfJobs } from "../work/derive.ts";
 import type { WorkflowRunEffect, WorkflowRunEvent } from "./events.ts";
 import { endsCleanup, inheritedReason, type ParentEnding, stopWithParent } from "./parent.ts";
-import * as moves from "./status.ts";
+import * as updates from "./status.ts";
 
 export type { WorkflowRunEffect, WorkflowRunEvent };
 
 /** After a run has a reason to end, only its cleanup jobs need workspaces. */
-const usesWorkspaces = (status: moves.WorkflowRunFields) => status.reason === undefined || hasCleanupJobs(status);
+const usesWorkspaces = (status: updates.WorkflowRunFields) => status.reason === undefined || hasCleanupJobs(status);
 
-const charts = setup({
-  types: {} as StoredTypes<moves.WorkflowRunFields, WorkflowRunEvent, WorkflowRunEffect>,
+const base = setup({
+  types: {} as StoredTypes<updates.WorkflowRunFields, WorkflowRunEvent, WorkflowRunEffect>,
   actions: {
     createSnapshot: emit((_, { name }: { name: string }) => ({ type: "createSnapshot" as const, name })),
   },
   guards: {
     /** A job differs from the stored status. */
-    jobsChanged: ({ context }, members: moves.Members) => moves.jobsChanged(context.status, members),
+    jobsChanged: ({ context }, members: updates.Members) => updates.jobsChanged(context.status, members),
     /** Every job has ended, and none was cancelled, was skipped by a stop, or failed without continue-on-error. */
     everyJobSucceeded: ({ context }) => sumOfJobs(Object.values(context.status.jobs ?? {})) === "Succeeded",
     /** Every job has ended, and at least one was cancelled, was skipped by a stop, or failed without continue-on-error. */
@@ -57,24 +57,24 @@ const charts = setup({
       !startupOnly && context.status.observedSpecSuspend !== true,
     /** One of these actions is recorded. */
     hasRecordedAction: ({ context }, { uids }: { uids: readonly string[] }) =>
-      moves.hasRecordedAction(context.status, uids),
+      updates.hasRecordedAction(context.status, uids),
     /** Jobs can still run, and the WorkspaceReady condition does not report this yet. */
-    waitMessageChanged: ({ context }, wait: moves.WorkspaceWait) =>
-      usesWorkspaces(context.status) && conditionChanged(context.status, moves.workspaceWaits(wait)),
+    waitMessageChanged: ({ context }, wait: updates.WorkspaceWait) =>
+      usesWorkspaces(context.status) && conditionChanged(context.status, updates.workspaceWaits(wait)),
     /** Jobs can still run, and the WorkspaceReady condition reports that a job is waiting. */
     isWaitingForWorkspace: ({ context }) =>
-      usesWorkspaces(context.status) && moves.isWaitingForWorkspace(context.status),
+      usesWorkspaces(context.status) && updates.isWaitingForWorkspace(context.status),
   },
 });
 
 const superseded = {
   target: "Stopping",
-  actions: write(moves.shutDown, { shutdown: "Stop" }),
+  actions: write(updates.shutDown, { shutdown: "Stop" }),
   description: "The run is stopped because it lost its place in its concurrency group.",
   meta: { writer: "controller", reason: "Stopped" },
 } as const;
 
-const chart = charts.createStateConfig({
+const statechart = base.createStateConfig({
   states: {
     Pending: {
       description:
@@ -82,43 +82,43 @@ const chart = charts.createStateConfig({
       on: {
         SUSPEND: {
           guard: "isNotSuspended",
-          actions: write(moves.suspend),
+          actions: write(updates.suspend),
           description: "The run will start suspended.",
           meta: { writer: "controller", reason: "Suspended" },
         },
         RESUME: {
           guard: "isSuspended",
-          actions: write(moves.resume),
+          actions: write(updates.resume),
           description: "The run will no longer start suspended.",
           meta: { writer: "controller", reason: "Resumed" },
         },
         SPEC_SUSPEND: {
           guard: "specDidNotSuspend",
-          actions: write(moves.followSpec, { wanted: true }),
+          actions: write(updates.followSpec, { wanted: true }),
           description: "The run will start suspended because spec.suspend is set.",
           meta: { writer: "controller", reason: "Suspended" },
         },
         SPEC_RESUME: {
           guard: "specSuspended",
-          actions: write(moves.followSpec, { wanted: false }),
+          actions: write(updates.followSpec, { wanted: false }),
           description: "spec.suspend was cleared before the run started.",
           meta: { writer: "controller", reason: "Resumed" },
         },
         STOP: {
           target: "Failed",
-          actions: write(moves.shutDownNow, { shutdown: "Stop" }),
+          actions: write(updates.shutDownNow, { shutdown: "Stop" }),
           description: "The run was stopped before it started.",
           meta: { writer: "controller", reason: "Stopped" },
         },
         TERMINATE: {
           target: "Failed",
-          actions: write(moves.shutDownNow, { shutdown: "Terminate" }),
+          actions: write(updates.shutDownNow, { shutdown: "Terminate" }),
           description: "The run was terminated before it started.",
           meta: { writer: "controller", reason: "Terminated" },
         },
         PARENT_ENDING: {
           target: "Failed",
-          actions: write(moves.shutDownNow, { shutdown: "Terminate" }),
+          actions: write(updates.shutDownNow, { shutdown: "Terminate" }),
           description: "The parent no longer needs the run, which has nothing to clean up.",
           meta: { writer: "controller", reason: "Terminated" },
         },
@@ -132,23 +132,23 @@ const chart = charts.createStateConfig({
           {
             guard: "isSuspended",
             target: "Suspended",
-            actions: write(moves.start),
+            actions: write(updates.start),
             description:
               "The run starts suspended. Its jobs are added to the status and the timeout starts counting, but no job starts.",
             meta: { writer: "controller" },
           },
           {
             target: "Running",
-            actions: write(moves.start),
+            actions: write(updates.start),
             description: "The job graph is known. The jobs are added to the status, and the timeout starts counting.",
             meta: { writer: "controller" },
           },
         ],
         INVALID: {
           target: "Failed",
-          actions: write(moves.fail),
+          actions: write(updates.fail),
           description: "The workflow is invalid, or refers to an object that does not exist.",
-          meta: { writer: "controller", reason: moves.invalidReasons },
+          meta: { writer: "controller", reason: updates.invalidReasons },
         },
       },
     },
@@ -165,40 +165,40 @@ const chart = charts.createStateConfig({
                 JOBS_SUCCEEDED: {
                   guard: "everyJobSucceeded",
                   target: "Succeeded",
-                  actions: write(moves.succeed),
+                  actions: write(updates.succeed),
                   description: "Every job succeeded. The run's outputs are recorded.",
                   meta: { writer: "controller", reason: "RunCompleted" },
                 },
                 OUTPUTS_FAILED: {
                   guard: "everyJobSucceeded",
                   target: "Failed",
-                  actions: write(moves.fail),
+                  actions: write(updates.fail),
                   description: "Every job succeeded, but an output of the run has no value or is too large.",
                   meta: { writer: "controller", reason: outputsFailedReasons },
                 },
                 JOB_FAILED: {
                   guard: "aJobFailed",
                   target: "Failed",
-                  actions: write(moves.failByJob),
+                  actions: write(updates.failByJob),
                   description: "Every job has finished, and at least one did not succeed.",
                   meta: { writer: "controller", reason: ["JobFailed", "WorkspaceLost", ...cannotStartReasons] },
                 },
                 SUSPEND: {
                   target: "Suspended",
-                  actions: write(moves.suspend),
+                  actions: write(updates.suspend),
                   description: "The run is suspended. Running steps continue, but nothing new starts.",
                   meta: { writer: "controller", reason: "Suspended" },
                 },
                 SPEC_SUSPEND: {
                   guard: { type: "specChangeApplies", params: ({ event }) => event },
                   target: "Suspended",
-                  actions: write(moves.followSpec, { wanted: true }),
+                  actions: write(updates.followSpec, { wanted: true }),
                   description: "The run is suspended because spec.suspend was set.",
                   meta: { writer: "controller", reason: "Suspended" },
                 },
                 SPEC_RESUME: {
                   guard: "specSuspended",
-                  actions: write(moves.followSpec, { wanted: false }),
+                  actions: write(updates.followSpec, { wanted: false }),
                   description: "spec.suspend was cleared after the run had already been resumed.",
                   meta: { writer: "controller" },
                 },
@@ -211,20 +211,20 @@ const chart = charts.createStateConfig({
                 SUPERSEDED: superseded,
                 RESUME: {
                   target: "Running",
-                  actions: write(moves.resume),
+                  actions: write(updates.resume),
                   description: "The run resumes.",
                   meta: { writer: "controller", reason: "Resumed" },
                 },
                 SPEC_SUSPEND: {
                   guard: { type: "specChangeApplies", params: ({ event }) => event },
-                  actions: write(moves.followSpec, { wanted: true }),
+                  actions: write(updates.followSpec, { wanted: true }),
                   description: "spec.suspend was set while the run was already suspended.",
                   meta: { writer: "controller" },
                 },
                 SPEC_RESUME: {
                   guard: "specSuspended",
                   target: "Running",
-                  actions: write(moves.followSpec, { wanted: false }),
+                  actions: write(updates.followSpec, { wanted: false }),
                   description: "The run resumes because spec.suspend was cleared.",
                   meta: { writer: "controller", reason: "Resumed" },
                 },
@@ -249,21 +249,21 @@ const chart = charts.createStateConfig({
               },
               {
                 target: "Failed",
-                actions: write(moves.shutDownNow, { shutdown: "Terminate" }),
+                actions: write(updates.shutDownNow, { shutdown: "Terminate" }),
                 description: "The parent was terminated or no longer waits, and no job is running.",
                 meta: { writer: "controller", reason: "Terminated" },
               },
             ],
             TIME_OUT: {
               target: "Stopping",
-              actions: write(moves.timeOut),
+              actions: write(updates.timeOut),
               description:
                 "The run exceeded spec.timeout. Running jobs are asked to stop, cleanup jobs get five minutes, and the other jobs are skipped.",
               meta: { writer: "controller", reason: "TimedOut" },
             },
             STOP: {
               target: "Stopping",
-              actions: write(moves.shutDown, { shutdown: "Stop" }),
+              actions: write(updates.shutDown, { shutdown: "Stop" }),
               description:
                 "The run is stopped. Running jobs are asked to stop, cleanup jobs can still run, and the other jobs are skipped.",
               meta: { writer: "controller", reason: "Stopped" },
@@ -272,13 +272,13 @@ const chart = charts.createStateConfig({
               {
                 guard: "aJobIsActive",
                 target: "Stopping",
-                actions: write(moves.shutDown, { shutdown: "Terminate" }),
+                actions: write(updates.shutDown, { shutdown: "Terminate" }),
                 description: "The run is terminated. Running jobs are asked to stop, and the other jobs are skipped.",
                 meta: { writer: "controller", reason: "Terminated" },
               },
               {
                 target: "Failed",
-                actions: write(moves.shutDownNow, { shutdown: "Terminate" }),
+                actions: write(updates.shutDownNow, { shutdown: "Terminate" }),
                 description: "The run is terminated, and no job is running.",
                 meta: { writer: "controller", reason: "Terminated" },
               },
@@ -290,32 +290,32 @@ const chart = charts.createStateConfig({
           on: {
             SUSPEND: {
               guard: "isNotSuspended",
-              actions: write(moves.suspend),
+              actions: write(updates.suspend),
               description: "The suspension is recorded, but the run continues to stop.",
               meta: { writer: "controller", reason: "Suspended" },
             },
             RESUME: {
               guard: "isSuspended",
-              actions: write(moves.resume),
+              actions: write(updates.resume),
               description: "The suspension is cleared, and the run continues to stop.",
               meta: { writer: "controller", reason: "Resumed" },
             },
             SPEC_SUSPEND: {
               guard: { type: "specChangeApplies", params: ({ event }) => event },
-              actions: write(moves.followSpec, { wanted: true }),
+              actions: write(updates.followSpec, { wanted: true }),
               description: "The change to spec.suspend is recorded, but the run continues to stop.",
               meta: { writer: "controller", reason: "Suspended" },
             },
             SPEC_RESUME: {
               guard: "specSuspended",
-              actions: write(moves.followSpec, { wanted: false }),
+              actions: write(updates.followSpec, { wanted: false }),
               description: "The change to spec.suspend is recorded, but the run continues to stop.",
               meta: { writer: "controller", reason: "Resumed" },
             },
             JOBS_ENDED: {
               guard: "everyJobEnded",
               target: "Failed",
-              actions: write(moves.stopped),
+              actions: write(updates.stopped),
               description: "No running or cleanup jobs remain.",
               meta: { writer: "controller", reason: cancelReasons },
             },
@@ -327,20 +327,20 @@ const chart = charts.createStateConfig({
             },
             TIME_OUT: {
               guard: "hasUnlimitedCleanup",
-              actions: write(moves.timeOut),
+              actions: write(updates.timeOut),
               description:
                 "The run was stopped, and its cleanup jobs exceeded spec.timeout. They get five more minutes.",
               meta: { writer: "controller", reason: "TimedOut" },
             },
             STOP: {
               guard: "noShutdownRequested",
-              actions: write(moves.shutDown, { shutdown: "Stop" }),
+              actions: write(updates.shutDown, { shutdown: "Stop" }),
               description: "The run is already stopping because it timed out. The Stop request is recorded.",
               meta: { writer: "controller" },
             },
             TERMINATE: {
               guard: "notTerminated",
-              actions: write(moves.shutDown, { shutdown: "Terminate" }),
+              actions: write(updates.shutDown, { shutdown: "Terminate" }),
               description: "The run is already stopping, and is now terminated immediately.",
               meta: { writer: "controller", reason: "Terminated" },
             },
@@ -350,19 +350,19 @@ const chart = charts.createStateConfig({
       on: {
         JOBS: {
           guard: { type: "jobsChanged", params: ({ event }) => event },
-          actions: write(moves.setJobs),
+          actions: write(updates.setJobs),
           description: "The status of a job changed.",
           meta: { writer: "controller" },
         },
         WORKSPACE_WAITS: {
           guard: { type: "waitMessageChanged", params: ({ event }) => event },
-          actions: write(moves.waitForWorkspace),
+          actions: write(updates.waitForWorkspace),
           description: "A running job is waiting for its workspace.",
           meta: { writer: "controller", reason: ["WorkspaceCapacity", "RuntimeNotFound"] },
         },
         WORKSPACE_READY: {
           guard: "isWaitingForWorkspace",
-          actions: write(moves.endWaiting),
+          actions: write(updates.endWaiting),
           description: "No running job is waiting for its workspace any longer.",
           meta: { writer: "controller", reason: "WorkspaceAvailable" },
         },
@@ -374,7 +374,7 @@ const chart = charts.createStateConfig({
       on: {
         RETRY: {
           target: "Running",
-          actions: write(moves.retry),
+          actions: write(updates.retry),
           description: "The next attempt begins, and reruns jobs that had succeeded.",
           meta: { writer: "controller", reopens: true },
         },
@@ -386,7 +386,7 @@ const chart = charts.createStateConfig({
       on: {
         RETRY: {
           target: "Running",
-          actions: write(moves.retry),
+          actions: write(updates.retry),
           description: "The next attempt begins, and reruns the jobs that did not complete.",
           meta: { writer: "controller", reopens: true },
         },
@@ -396,14 +396,14 @@ const chart = charts.createStateConfig({
   // In every state, WorkflowActions are recorded with their outcome before their status is updated, and removed afterwards.
   on: {
     RECORD_ACTIONS: {
-      actions: write(moves.record),
+      actions: write(updates.record),
       description:
         "The result of each WorkflowAction is recorded in the run's status before the WorkflowAction itself is updated.",
       meta: { writer: "controller" },
     },
     FORGET_ACTIONS: {
       guard: { type: "hasRecordedAction", params: ({ event }) => event },
-      actions: write(moves.forgetActions),
+      actions: write(updates.forgetActions),
       description: "WorkflowActions that have finished or were deleted are removed from status.appliedActions.",
       meta: { writer: "controller" },
     },
@@ -411,12 +411,12 @@ const chart = charts.createStateConfig({
 });
 
 /** The lifecycle of a WorkflowRun. Its phase is derived from its jobs. */
-export const workflowRunMachine = charts.createMachine({
+export const workflowRunMachine = base.createMachine({
   id: "workflow-run",
   description: "A WorkflowRun executes a graph of jobs. It finishes when all of its jobs have finished.",
   context: { status: {} },
   initial: "Pending",
-  states: flatten(chart),
+  states: flatten(statechart),
 });
 
 export type WorkflowRunSnapshot = SnapshotFrom<typeof workflowRunMachine>;

@@ -203,8 +203,8 @@ export function retry(
 ): WorkflowRunFields {
   const { reason: _reason, message: _message, completionTime: _end, outputs: _outputs, ...left } = fields;
   const { shutdown: _shutdown, suspended: _suspended, conditions, observedSpecShutdown: _spec, ...rest } = left;
-  const gone = new Set(["Succeeded", "Finished", "Suspended"]);
-  const kept = conditions?.filter(({ type }) => !gone.has(type)) ?? [];
+  const cleared = new Set(["Succeeded", "Finished", "Suspended"]);
+  const kept = conditions?.filter(({ type }) => !cleared.has(type)) ?? [];
   const { jobs, inputs, displayName, trigger, suspend, shutdown, now } = again;
   return summarized({
     ...rest,

@@ -11,7 +11,7 @@ import type { Task } from "#controllers/scheduler/engine.ts";
 import { makePod, makeReplicaSet, makeRun, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import { crowd, decideAll, shapes } from "#controllers/scheduler/testing/crowd.ts";
 import type { FakeCluster } from "#controllers/scheduler/testing/fake-cluster.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import type { Table } from "./table.ts";
 import { median, percentile, timedSync } from "./timing.ts";
 
@@ -40,7 +40,8 @@ export async function scheduler(table: Table, isDetailed: boolean): Promise<void
     if (isDetailed) {
       const backlogs = new Backlogs();
       for (let i = 0; i < size.runs; i++) backlogs.runChanged(undefined, makeRun(`r${i}`, shape(i, size)));
-      const sizing = () => timedSync(() => pack([], backlogs.of(runtime, passTime(0)).waiting, capacity, size.pods));
+      const sizing = () =>
+        timedSync(() => pack([], backlogs.of(runtime, reconcileTime(0)).waiting, capacity, size.pods));
       table.addTimes(`sizing an empty pool, ${name}`, Array.from({ length: 20 }, sizing));
     }
     const deliveryMs = timedSync(() => cluster.deliver());

@@ -6,7 +6,7 @@
 import { setImmediate } from "node:timers/promises";
 import { validateCreate } from "#api/validation/index.ts";
 import { advancing } from "#controllers/workflow-run/run/advance.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import { largeWorkflows, seenOf } from "#test/support/large-workflows.ts";
 import type { Work } from "#util/work.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
@@ -36,7 +36,7 @@ export async function measure(table: Table): Promise<void> {
     const works: Record<string, () => Work<unknown>> = {
       "validated at admission": () => atOnce(() => validateCreate("WorkflowRun", run)),
       compiled: () => compilingWorkflow({ jobs }, { path: "spec", languageOf: () => "bash" }),
-      "first pass": () => advancing(seenOf(run), passTime(Date.now())),
+      "first pass": () => advancing(seenOf(run), reconcileTime(Date.now())),
     };
     for (const [what, make] of Object.entries(works)) {
       const times = Array.from({ length: 20 }, () => longestStep(make()));

@@ -6,8 +6,8 @@ import { adapters, check, touchesWorld } from "./architecture.ts";
 const cases: Record<string, { file: string; text: string; want: string[] }> = {
   "an import against the layer order is rejected": {
     file: "machines/run/machine.ts",
-    text: 'import { x } from "#kube/drive.ts";',
-    want: ["machines must not import kube (#kube/drive.ts)"],
+    text: 'import { x } from "#kube/reconcile.ts";',
+    want: ["machines must not import kube (#kube/reconcileObject.ts)"],
   },
   "siblings do not import each other": {
     file: "controllers/a/b.ts",
@@ -52,7 +52,7 @@ const cases: Record<string, { file: string; text: string; want: string[] }> = {
   "comments and tests are free": { file: "controllers/a.ts", text: "// Date.now()\n/* Math.random */", want: [] },
   "a test may import anything": { file: "api/a.test.ts", text: 'import "#local/x.ts"; Date.now()', want: [] },
   "an import that follows the layer order passes": {
-    file: "kube/drive.ts",
+    file: "kube/reconcile.ts",
     text: 'import { settle } from "#machines/settle.ts";',
     want: [],
   },

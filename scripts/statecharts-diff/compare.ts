@@ -173,7 +173,7 @@ function transitionChanges(pairs: readonly TransitionPair[]): Change[] {
 function transitionFields(transition: Transition): Fields {
   const { guardCall, actionCalls } = transition;
   return {
-    target: transition.moves ? [transition.to] : [],
+    target: transition.changesState ? [transition.to] : [],
     guard: guardCall === undefined ? [] : [guardCall.name],
     "guard parameters": guardCall?.params === undefined ? [] : [guardCall.params.text],
     actions: actionCalls.map(({ name, params }) => (params === undefined ? name : `${name}(${params.text})`)),

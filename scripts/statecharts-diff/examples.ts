@@ -68,7 +68,7 @@ export function findExamples(before: Statechart, after: Statechart, changes: rea
 function explains({ kind, name, transitions, code }: Change, { before, after, keys, events }: Difference): boolean {
   if (events.length === 0) return name === "initial snapshot";
   if (kind === "state") {
-    const isEntered = [before, after].some(({ transition }) => transition?.moves && transition.to === name);
+    const isEntered = [before, after].some(({ transition }) => transition?.changesState && transition.to === name);
     return isEntered && (keys.includes("state") || keys.includes("tags"));
   }
   // Code that no transition names directly can run in any of them.

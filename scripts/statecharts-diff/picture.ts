@@ -51,8 +51,8 @@ function markTransitions(diff: ChartDiff, changes: readonly Change[]): (readonly
     return [...(before ? [[before, "removed"] as const] : []), ...(after ? [[after, "added"] as const] : [])];
   });
   if (changed.size > maxChangesWithContext) return marked;
-  const isNeighbor = ({ from, to, event, moves }: TransitionModel) =>
-    marked.some(([each]) => (moves && to === each.from) || (from === each.from && event === each.event));
+  const isNeighbor = ({ from, to, event, changesState }: TransitionModel) =>
+    marked.some(([each]) => (changesState && to === each.from) || (from === each.from && event === each.event));
   const neighbors = diff.pairs
     .filter((pair) => !changed.has(pair))
     .map(latest)

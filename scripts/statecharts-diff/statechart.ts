@@ -1,6 +1,6 @@
 /** Everything that is known about one statechart of one revision: its machine, its model and the code of its transitions. */
 import type { AnyEventObject, AnyMachineSnapshot, AnyStateMachine, AnyTransitionDefinition } from "xstate";
-import { type ChartModel, describe, type TransitionModel } from "#machines/lib/describe.ts";
+import { describe, type StatechartModel, type TransitionModel } from "#machines/lib/describe.ts";
 import { type Code, type CodeReader, oneLine, type SourceLocation } from "./code.ts";
 
 /** The key under which a loaded revision records the location of each transition. XState copies it to the definition. */
@@ -32,7 +32,7 @@ export interface Samples {
 export interface Statechart extends Samples {
   readonly name: string;
   readonly machine: AnyStateMachine;
-  readonly model: ChartModel;
+  readonly model: StatechartModel;
   readonly transitions: readonly Transition[];
   /** Where each transition is written, by its ID. */
   readonly sources: Readonly<Record<string, SourceLocation>>;

@@ -1,6 +1,6 @@
 /** Decides which boxes, arrows and labels a diagram contains. `layout.ts` then decides where they go. */
 import type { StateBox, TextLine } from "#machines/lib/diagram.ts";
-import type { NestedChart, NestedTransition } from "#machines/lib/hierarchy.ts";
+import type { NestedStatechart, NestedTransition } from "#machines/lib/hierarchy.ts";
 
 /** The part of a statechart that a diagram shows. By default, it shows everything. */
 export interface View {
@@ -40,7 +40,7 @@ export interface Graph {
 /** A guard moves to a second line if the event and the guard together have more characters than this. */
 const maxLineLength = 20;
 
-export function graphOf(chart: NestedChart, { collapsed = [], only, brief = false }: View = {}): Graph {
+export function graphOf(chart: NestedStatechart, { collapsed = [], only, brief = false }: View = {}): Graph {
   const parentsOf = (name: string) => chart.states.find((state) => state.name === name)?.parents ?? [];
   const visible = (name: string) => parentsOf(name).find((parent) => collapsed.includes(parent)) ?? name;
   const position = (name: string) => chart.states.findIndex((state) => state.name === name);
@@ -50,7 +50,7 @@ export function graphOf(chart: NestedChart, { collapsed = [], only, brief = fals
   const states = chart.states
     .filter(({ name }) => visible(name) === name && (only === undefined || connected.has(name)))
     .map(({ name, kind, parents }): GraphState => {
-      const internal = brief ? [] : selected.filter(({ from, moves }) => from === name && !moves);
+      const internal = brief ? [] : selected.filter(({ from, changesState }) => from === name && !changesState);
       const lines = fullLines(internal, "internal");
       const isCollapsed = collapsed.includes(name);
       const title: Line = { text: isCollapsed ? `${name} …` : name, style: "name", transitions: [] };
@@ -61,7 +61,7 @@ export function graphOf(chart: NestedChart, { collapsed = [], only, brief = fals
     // The order of a hidden state's transitions has no meaning on the arrows of its parent.
     .map((each) => (visible(each.from) === each.from ? each : { ...each, priority: undefined, branch: "" }))
     .map((transition) => ({ ...transition, from: visible(transition.from), to: visible(transition.to) }))
-    .filter(({ from, to, moves }) => moves && from !== to);
+    .filter(({ from, to, changesState }) => changesState && from !== to);
   const pairs = [...Map.groupBy(moving, ({ from, to }) => `${from} ${to}`).values()];
   // States that reach the same target with the same events share one label, even if they have no common parent.
   const isBackward = ({ from, to }: NestedTransition) => position(to) < position(from);

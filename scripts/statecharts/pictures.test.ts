@@ -3,12 +3,12 @@ import { createMachine } from "xstate";
 import { lifecycles } from "#machines/index.ts";
 import { type Box, type Diagram, fontSize, lineHeight, type Point, textWidth } from "#machines/lib/diagram.ts";
 import { flatten } from "#machines/lib/flatten.ts";
-import { type NestedChart, nest } from "#machines/lib/hierarchy.ts";
+import { type NestedStatechart, nest } from "#machines/lib/hierarchy.ts";
 import { graphOf } from "./graph.ts";
 import { crosses, layOut } from "./layout.ts";
 import { picturesOf, svgOf } from "./pictures.ts";
 
-const draw = async (chart: NestedChart) => picturesOf(chart, await layOut(graphOf(chart)));
+const draw = async (chart: NestedStatechart) => picturesOf(chart, await layOut(graphOf(chart)));
 
 const to = (target: string) => ({ target, description: "Moves.", meta: { writer: "agent" } });
 
@@ -16,7 +16,7 @@ const chartOf = (initial: string, chart: Parameters<typeof flatten>[0]) =>
   nest(createMachine({ id: "test", description: "A test.", initial, states: flatten(chart) }));
 
 /** Every state leads to every later state, with long labels. */
-function wideChart(): NestedChart {
+function wideChart(): NestedStatechart {
   const names = ["A", "B", "C", "D", "E"];
   const states = names.map((name, index) => {
     const events = (target: string) => [`${name}_${target}`, `${name}_${target}_${"LONG".repeat(12)}`];
@@ -109,7 +109,7 @@ describe.each(charts)("the pictures of $name", async ({ chart }) => {
 
   test("show every transition once, as an arrow from the state that declares it to its target", () => {
     const details = diagrams.length > 1 ? diagrams.slice(1) : diagrams;
-    for (const { flatIds, event, guard = "", priority = "", branch, from, to, moves } of chart.transitions) {
+    for (const { flatIds, event, guard = "", priority = "", branch, from, to, changesState } of chart.transitions) {
       const isIt = ({ transitions }: { transitions: readonly string[] }) =>
         flatIds.every((id) => transitions.includes(id));
       const labels = details.flatMap(linesOf).filter((line) => line.style !== "guard" && isIt(line));
@@ -132,7 +132,7 @@ describe.each(charts)("the pictures of $name", async ({ chart }) => {
           ]),
         ),
       );
-      expect(ends, `${from} ${event}`).toEqual(moves ? [[true, true, true]] : []);
+      expect(ends, `${from} ${event}`).toEqual(changesState ? [[true, true, true]] : []);
     }
   });
 });

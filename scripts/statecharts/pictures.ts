@@ -1,7 +1,7 @@
 /** Turns a statechart into the SVG pictures of its documentation page. */
 import { readFileSync } from "node:fs";
 import { type CreateElement, type Diagram, drawDiagram, fontSize } from "#machines/lib/diagram.ts";
-import type { NestedChart, NestedTransition } from "#machines/lib/hierarchy.ts";
+import type { NestedStatechart, NestedTransition } from "#machines/lib/hierarchy.ts";
 import { graphOf, type View } from "./graph.ts";
 import { layOut } from "./layout.ts";
 
@@ -28,7 +28,7 @@ export interface Picture {
  * @param whole the layout of the whole statechart
  * @throws RangeError if even the overview or a single arrow is too wide
  */
-export async function picturesOf(chart: NestedChart, whole: Diagram): Promise<Picture[]> {
+export async function picturesOf(chart: NestedStatechart, whole: Diagram): Promise<Picture[]> {
   const { name } = chart;
   if (whole.width <= maxWidth) return [{ name, title: `The ${name} statechart`, diagram: whole }];
 

@@ -1,5 +1,5 @@
 /** Exports a statechart as an XState machine definition in JSON, which Stately's editor and `createMachine` both read. */
-import type { NestedChart, NestedState, NestedTransition } from "#machines/lib/hierarchy.ts";
+import type { NestedState, NestedStatechart, NestedTransition } from "#machines/lib/hierarchy.ts";
 
 export interface StatelyTransition {
   readonly target?: string;
@@ -24,16 +24,16 @@ export interface StatelyState {
  * @param actionsOf returns the names of a transition's actions
  */
 export function statelyDefinition(
-  chart: NestedChart,
+  chart: NestedStatechart,
   actionsOf: (transition: NestedTransition) => readonly string[],
 ): StatelyState {
   const isRoot = ({ name, kind }: NestedState) => kind === "parent" && name === chart.name;
   const initialPath = [...(chart.states.find(({ name }) => name === chart.initial)?.parents ?? []), chart.initial];
 
   const exportTransition = (transition: NestedTransition): StatelyTransition => {
-    const { moves, to, guard, description, writers, reasons, reopens } = transition;
+    const { changesState, to, guard, description, writers, reasons, reopens } = transition;
     return {
-      ...(moves && { target: `#${to}` }),
+      ...(changesState && { target: `#${to}` }),
       ...(guard !== undefined && { guard: { type: guard } }),
       actions: actionsOf(transition).map((type) => ({ type })),
       description,

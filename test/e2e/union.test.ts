@@ -11,7 +11,7 @@ import { writerTables } from "#machines/lib/transition-table.ts";
 import { uniteWriters } from "#machines/lib/union.ts";
 import { policyObjects } from "#machines/policies/index.ts";
 import { statusRules } from "#machines/policies/status-rules.ts";
-import { moveCheck } from "#machines/policies/transition-policy.ts";
+import { transitionCheck } from "#machines/policies/transition-policy.ts";
 import { installPlatform, platformNamespace, release, usernameOf } from "#test/cluster/platform.ts";
 import { apply, attempt, kubectl, testNamespace } from "#test/cluster/support.ts";
 
@@ -48,7 +48,7 @@ test("an old agent finishes its work even though the current statechart lacks it
   const group = "test.kruntimes.io";
   const { optionalOldSelf, ...rule } = transitionRule(chart, { initial: "Pending", moves: before, reopens: {} });
   const writers = uniteWriters(writerTables(chart), { agent: { moves: before, reopens: {} } });
-  const { variables, expression } = moveCheck(writers);
+  const { variables, expression } = transitionCheck(writers);
   const phases = [...chart.states.map((state) => state.name), "Prepared"];
   const admission = "admissionregistration.k8s.io/v1";
   const objects = [

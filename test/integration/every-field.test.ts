@@ -6,7 +6,7 @@ import { prune } from "#apiserver/crd/prune.ts";
 import { compileSchema } from "#apiserver/crd/schema.ts";
 import { validateNode } from "#apiserver/crd/validate.ts";
 import type { FieldError } from "#apiserver/field-errors.ts";
-import { kindCharts } from "#machines/index.ts";
+import { kindLifecycles } from "#machines/index.ts";
 
 const dump = parseAllDocuments(readFileSync(new URL("every-field.yaml", import.meta.url), "utf8"));
 
@@ -18,7 +18,7 @@ test.each(dump.map((document): { kind: Kind; status: object } => document.toJS()
     const errors: FieldError[] = [];
     validateNode(schema, object, undefined, "", errors);
     expect([errors, prune(schema, structuredClone(object), "", [])]).toEqual([[], object]);
-    for (const { persistence } of kindCharts.filter(({ kind }) => kind === object.kind)) {
+    for (const { persistence } of kindLifecycles.filter(({ kind }) => kind === object.kind)) {
       expect(persistence?.toStatus(persistence.restore(object.status))).toEqual(object.status);
     }
   },

@@ -23,7 +23,7 @@ interface Edge {
 
 /** Names the path that continues `path` with a transition. A transition within a phase does not change the name. */
 function extendPath(path: string, transition: TransitionModel | undefined): string {
-  return transition?.moves ? `${path}${transition.id}; ` : path;
+  return transition?.changesState ? `${path}${transition.id}; ` : path;
 }
 
 /**
@@ -51,8 +51,8 @@ export function everyPath(
     for (const { input, transition, to } of graph.get(from.key) ?? []) {
       const path = extendPath(from.path, transition);
       const route = { before: from.route, input };
-      if (transition.moves && !paths.has(path)) paths.set(path, route);
-      if ((transition.moves && from.phases.includes(transition.to)) || visited.has(path + to)) continue;
+      if (transition.changesState && !paths.has(path)) paths.set(path, route);
+      if ((transition.changesState && from.phases.includes(transition.to)) || visited.has(path + to)) continue;
       visited.add(path + to);
       open.push({ key: to, path, phases: [...from.phases, transition.to], route });
     }

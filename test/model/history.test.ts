@@ -6,7 +6,7 @@ import { maxHistory } from "#api/history/limit.ts";
 import { type TimelineEntry, timelineOf } from "#api/history/timeline.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { kindCharts } from "#machines/index.ts";
+import { kindLifecycles } from "#machines/index.ts";
 import { withHistory } from "#machines/lib/history.ts";
 import { step } from "#machines/lib/settle.ts";
 import { timestamp } from "#util/time.ts";
@@ -37,7 +37,7 @@ class Subject {
   /** Applies an event as its writer would. A writer of an earlier release preserves the history, but does not add to it. */
   send(event: Event, { isOld = false, skewMs = 0 } = {}): this {
     const { kind, object } = this;
-    const chart = kindCharts.find((each) => each.kind === kind);
+    const chart = kindLifecycles.find((each) => each.kind === kind);
     if (chart?.persistence === undefined) throw new Error(`${kind} has no statechart`);
     this.#seconds += 100;
     const now = at(this.#seconds) + skewMs;

@@ -72,7 +72,7 @@ async function checkEnd(of: Modelled, stage: Stage, path: ArrangedPath, records:
     .filter(({ chart, before, after }) => chart === of.name && before.value !== after.value)
     .map(({ before, after }) => `${before.value} -> ${after.value}`);
   const wanted = path.steps.flatMap(({ transition }) =>
-    transition?.moves ? [`${transition.from} -> ${transition.to}`] : [],
+    transition?.changesState ? [`${transition.from} -> ${transition.to}`] : [],
   );
   // Jobs and steps have siblings, whose transitions are also recorded.
   const extra = [...moves];

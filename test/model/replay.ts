@@ -1,6 +1,6 @@
 import { Ajv, type ValidateFunction } from "ajv";
 import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
-import { type ChartModel, describe, type TransitionModel } from "#machines/lib/describe.ts";
+import { describe, type StatechartModel, type TransitionModel } from "#machines/lib/describe.ts";
 import { step } from "#machines/lib/settle.ts";
 import type { modelled } from "./models.ts";
 import { mustTake, type Status, wrongEnd } from "./oracles/oracle.ts";
@@ -11,14 +11,14 @@ type Modelled = (typeof modelled)[number];
 /** How the snapshot gets from one event to the next. */
 export type Carrier = "memory" | "status";
 
-function refusableOf({ transitions }: ChartModel): Set<string> {
+function refusableOf({ transitions }: StatechartModel): Set<string> {
   const open = new Set(transitions.filter(({ guard }) => guard === undefined).map(siteOf));
   return new Set(transitions.map(siteOf).filter((site) => !open.has(site)));
 }
 
 const siteOf = ({ from, event }: TransitionModel) => `${from} ${event}`;
 
-const charts = new WeakMap<AnyStateMachine, ChartModel>();
+const charts = new WeakMap<AnyStateMachine, StatechartModel>();
 
 /** Returns the model of the transition that a machine selects, or undefined if it selects none. */
 export function drawnTransition(
@@ -39,7 +39,7 @@ export function drawnTransition(
 
 /** Replays the paths of one statechart, and checks every step against its oracle. */
 export class Replay {
-  readonly chart: ChartModel;
+  readonly chart: StatechartModel;
   /** Ids of the transitions taken. */
   readonly taken = new Set<string>();
   /** Each `STATE EVENT` at which the guards of all branches rejected the event. */

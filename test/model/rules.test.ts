@@ -10,7 +10,7 @@ import { compileCel } from "#apiserver/cel/compile.ts";
 import { CelError } from "#apiserver/cel/errors.ts";
 import { type CelType, int, optionalOf, string } from "#apiserver/cel/types.ts";
 import { Optional } from "#apiserver/cel/values.ts";
-import { type ChartModel, describe } from "#machines/lib/describe.ts";
+import { describe, type StatechartModel } from "#machines/lib/describe.ts";
 import { step } from "#machines/lib/settle.ts";
 import { transitionRule } from "#machines/lib/transition-rules.ts";
 import { writerTables } from "#machines/lib/transition-table.ts";
@@ -167,10 +167,10 @@ test("a reopening edge is admitted only with the next attempt", () => {
     description: "",
     reasons: [],
     effects: [],
-    moves: true,
+    changesState: true,
     writers: ["controller"],
   } as const;
-  const chart: ChartModel = {
+  const chart: StatechartModel = {
     guards: [],
     name: "sample",
     description: "",

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { TimelineEntry } from "#api/history/timeline.ts";
 import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
-import { nextMoves } from "#machines/lib/reach.ts";
+import { outgoingTransitions } from "#machines/lib/reach.ts";
 import { historySteps } from "./chart.ts";
 
 const run = describe(lifecycle("run").machine);
@@ -39,7 +39,7 @@ test("a clock that is behind does not cause a negative duration", () => {
 });
 
 test("the senders of the next events are named", () => {
-  const next = nextMoves(run, "Pending");
+  const next = outgoingTransitions(run, "Pending");
   expect(next.map(({ to }) => to)).toContain("Scheduled");
   expect(next.every(({ writers, moves }) => moves && writers.length > 0)).toBe(true);
 });

@@ -1,5 +1,5 @@
 import type { Timeline, TimelineEntry } from "#api/history/timeline.ts";
-import type { ChartModel } from "#machines/lib/describe.ts";
+import type { StatechartModel } from "#machines/lib/describe.ts";
 import { parseTime } from "#util/time.ts";
 
 /** An entry of an object's history, linked to the statechart. */
@@ -13,7 +13,7 @@ export interface HistoryStep extends TimelineEntry {
 }
 
 /** Links each entry of a timeline to the transitions that it recorded. Gaps in the history stay gaps. */
-export function historySteps(model: ChartModel, { entries, dropped }: Timeline): HistoryStep[] {
+export function historySteps(model: StatechartModel, { entries, dropped }: Timeline): HistoryStep[] {
   return entries.map((entry, index) => {
     const arrow = model.transitions.filter(({ from, to }) => from === entry.from && to === entry.to);
     // An earlier release may have recorded the event under another name.

@@ -1,10 +1,10 @@
 import { type ComponentChild, h } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Timeline } from "#api/history/timeline.ts";
-import type { ChartModel } from "#machines/lib/describe.ts";
+import type { StatechartModel } from "#machines/lib/describe.ts";
 import { type CreateElement, type Diagram, drawDiagram } from "#machines/lib/diagram.ts";
 import type { Writer } from "#machines/lib/meta.ts";
-import { nextMoves } from "#machines/lib/reach.ts";
+import { outgoingTransitions } from "#machines/lib/reach.ts";
 import { ask } from "../browser/api.ts";
 import { type HistoryStep, historySteps } from "../model/chart.ts";
 import { ChartHistory } from "./chart-history.tsx";
@@ -35,7 +35,7 @@ export function Chart(props: ChartProps) {
   return <LoadedChart key={props.chart} {...props} model={model} diagram={diagram} />;
 }
 
-function LoadedChart({ state, timeline, model, diagram }: ChartProps & { model: ChartModel; diagram: Diagram }) {
+function LoadedChart({ state, timeline, model, diagram }: ChartProps & { model: StatechartModel; diagram: Diagram }) {
   const steps = timeline === undefined ? [] : historySteps(model, timeline);
   // Steps are selected by value, because their positions shift when old entries are dropped.
   const [selection, setSelection] = useState<readonly HistoryStep[]>([]);
@@ -92,8 +92,8 @@ function LoadedChart({ state, timeline, model, diagram }: ChartProps & { model: 
   );
 }
 
-function NextStates({ model, state }: { readonly model: ChartModel; readonly state: string }) {
-  const next = nextMoves(model, state);
+function NextStates({ model, state }: { readonly model: StatechartModel; readonly state: string }) {
+  const next = outgoingTransitions(model, state);
   if (next.length === 0) return <p class="dim">{state} is a final state.</p>;
   return (
     <table class="next">
@@ -120,7 +120,7 @@ function NextStates({ model, state }: { readonly model: ChartModel; readonly sta
 }
 
 interface Charts {
-  readonly models: Readonly<Record<string, ChartModel>>;
+  readonly models: Readonly<Record<string, StatechartModel>>;
   readonly diagrams: Readonly<Record<string, Diagram>>;
 }
 

@@ -13,7 +13,7 @@ import { recordEvent } from "#controllers/status-events.ts";
 import type { Informer } from "#kube/informer.ts";
 import { runLanes } from "#kube/lanes.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, isForbidden, isNotFound, isOverQuota, StatusError } from "#kube/transport.ts";
 import { clip } from "#machines/lib/text.ts";
@@ -133,7 +133,7 @@ export function createEffects(
 
   /** Children are built from the status that was just stored. */
   function contextOf(observed: ObservedState, id: string): JobContext | undefined {
-    return storedJobContext({ ...observed, run: stored(observed), ...passTime(clock.now()) }, id);
+    return storedJobContext({ ...observed, run: stored(observed), ...reconcileTime(clock.now()) }, id);
   }
 
   /**

@@ -5,7 +5,7 @@
 import { byAge, idOf, type Member } from "./members.ts";
 
 export interface Waiter extends Member {
-  /** The groups of the enclosing jobs and runs, which stay held until this member has had its turn. */
+  /** The groups of the enclosing jobs and runs, which stay held until this member has finished. */
   readonly blocks: readonly string[];
 }
 

@@ -4,8 +4,8 @@ import { inheritedGroups } from "#api/concurrency-groups.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { groupsOf, type Informers } from "#controllers/informers.ts";
-import type { PassTime } from "#kube/pass-time.ts";
 import type { Clock } from "#kube/ports.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { firstOf } from "#machines/concurrency/group.ts";
 import {
   type ConcurrencyEvent,
@@ -25,10 +25,12 @@ import { byAge, groupKeyOf, groupsAround, idOf, type Member, membersOf } from ".
 import { groupFacts, groupObservers, type ObservedGroup } from "./observe-group.ts";
 
 /** The events that are due for a run's stored group memberships, by job. The key `undefined` is the run itself. */
-export type Turns = ReadonlyMap<string | undefined, ConcurrencyEvent | undefined>;
+export type GroupEvents = ReadonlyMap<string | undefined, ConcurrencyEvent | undefined>;
 
 /** Returns a function that determines the events that are due for the memberships of a run. */
-export function createGroups(...deps: Parameters<typeof watchGroups>): (run: WorkflowRun, time: PassTime) => Turns {
+export function createGroups(
+  ...deps: Parameters<typeof watchGroups>
+): (run: WorkflowRun, time: ReconcileTime) => GroupEvents {
   const observeGroups = watchGroups(...deps);
   return (run, time) =>
     new Map(
@@ -47,7 +49,7 @@ export function watchGroups(
   informers: Informers,
   clock: Clock,
   wake: (run: WorkflowRun) => void,
-): (run: WorkflowRun, time: PassTime) => ObservedGroup[] {
+): (run: WorkflowRun, time: ReconcileTime) => ObservedGroup[] {
   const cache = informers.workflowRuns;
   const family = familyOf(informers);
   /** The member that was allowed to proceed, by group. Other runs are reconciled while that is being written. */
@@ -137,7 +139,7 @@ export function watchGroups(
     return membersIn(groupKeyOf({ run, group: name })).find((member) => member.run.status?.trigger !== undefined);
   }
 
-  function observeGroup(own: Member, cycle: Waiter[] | undefined, time: PassTime): ObservedGroup | undefined {
+  function observeGroup(own: Member, cycle: Waiter[] | undefined, time: ReconcileTime): ObservedGroup | undefined {
     const key = groupKeyOf(own);
     const members = membersIn(key);
     const first = firstOf(members);

@@ -4,8 +4,8 @@ import type { KubeObject } from "#api/meta.ts";
 import { isTerminal } from "#api/runs.ts";
 import { executionGroups, type Informers } from "#controllers/informers.ts";
 import type { Informer } from "#kube/informer.ts";
-import type { PassTime } from "#kube/pass-time.ts";
 import type { Clock } from "#kube/ports.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { exitMs, type PreviousWork } from "#machines/concurrency/group.ts";
 import { parseTime } from "#util/time.ts";
 import { familyOf } from "../run/family.ts";
@@ -20,7 +20,7 @@ export function watchLeftovers(
   informers: Informers,
   clock: Clock,
   onEnd: (key: string) => void,
-): (next: Member, time: PassTime) => PreviousWork {
+): (next: Member, time: ReconcileTime) => PreviousWork {
   const { runs, batches, workflowRuns, workspaces } = informers;
   const { parentOf } = familyOf(informers);
   const startedAt = clock.now();

@@ -18,23 +18,23 @@ import { type ContextValues, evaluateTemplate } from "#workflows/expressions/eva
 import type { ConcurrencyPlan } from "#workflows/plan.ts";
 import { holds } from "../conditions.ts";
 import { groupName, maxGroup } from "./group-name.ts";
-import type { Turns } from "./groups.ts";
+import type { GroupEvents } from "./groups.ts";
 
 /**
- * The concurrency group memberships of one run and its jobs during one pass. A member only gets its turn after its
+ * The concurrency group memberships of one run and its jobs during one reconcile. A member holds its group only after its
  * membership is stored.
  */
 export class GroupMemberships {
   readonly #all: Map<string | undefined, ConcurrencyStatus>;
 
-  constructor({ concurrency = [] }: WorkflowRunStatus, turns: Turns | undefined) {
-    const moved = concurrency.map((membership) => {
-      const event = turns?.get(membership.job);
+  constructor({ concurrency = [] }: WorkflowRunStatus, events: GroupEvents | undefined) {
+    const memberships = concurrency.map((membership) => {
+      const event = events?.get(membership.job);
       return event
         ? concurrencyStatus(step(concurrencyMachine, restoreConcurrency(membership), event).snapshot)
         : membership;
     });
-    this.#all = new Map(moved.map((membership) => [membership.job, membership]));
+    this.#all = new Map(memberships.map((membership) => [membership.job, membership]));
   }
 
   /** @param job absent for the run itself */
@@ -42,9 +42,9 @@ export class GroupMemberships {
     return this.#all.get(job);
   }
 
-  /** Requests a turn, unless one was already requested. A member whose group has no name gets no turn. */
+  /** Joins a group, unless the run or job is already a member. Invalid settings cancel the membership. */
   join(job: string | undefined, plan: ConcurrencyPlan, values: ContextValues, now: number): void {
-    // If the status cannot list another member, the job asks again in a later pass.
+    // If the status cannot list another member, the job tries again in a later reconcile.
     if (this.#all.has(job) || this.#all.size > maxListedJobs) return;
     const base = { ...(job !== undefined && { job }), joinTime: timestamp(now) };
     const reject = (problem: string) => {
@@ -73,13 +73,13 @@ export class GroupMemberships {
   }
 
   /** Returns the memberships. Finished jobs are omitted. */
-  left(jobs: Readonly<Record<string, JobStatus>>): ConcurrencyStatus[] {
+  remaining(jobs: Readonly<Record<string, JobStatus>>): ConcurrencyStatus[] {
     return [...this.#all.values()].filter(({ job }) => job === undefined || !hasEnded(jobs[job]?.phase));
   }
 }
 
-/** Whether it is this member's turn, which means that no other member of the group is in progress. */
-export const hasTurn = (membership: ConcurrencyStatus | undefined): boolean =>
+/** Whether this member holds its group, which means that no other member of the group is in progress. */
+export const holdsGroup = (membership: ConcurrencyStatus | undefined): boolean =>
   membership?.phase === "InProgress" || membership?.phase === "Cancelling";
 
 /** Returns why the member has to end, or undefined if it does not. */

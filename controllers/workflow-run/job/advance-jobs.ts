@@ -7,7 +7,7 @@ import { jsonEqual } from "#util/json.ts";
 import type { Work } from "#util/work.ts";
 import type { JobPlan, WorkflowPlan } from "#workflows/plan.ts";
 import { limitsOf, memberOf } from "#workflows/values.ts";
-import { GroupMemberships, hasTurn, whySuperseded } from "../concurrency/memberships.ts";
+import { GroupMemberships, holdsGroup, whySuperseded } from "../concurrency/memberships.ts";
 import { type RunContext, valuesOf } from "../run/context.ts";
 import { observeEnding } from "../run/observers.ts";
 import { type Budget, growthOf } from "../status/budget.ts";
@@ -59,17 +59,17 @@ export function* advanceJobs(
   }
 
   const { jobs, memberships, effects, changed } = result;
-  const concurrency = memberships.left(jobs);
+  const concurrency = memberships.remaining(jobs);
   if (!changed && jsonEqual(concurrency, status.concurrency ?? [])) return { effects };
   return { event: { type: "JOBS", jobs, concurrency }, effects };
 }
 
 /** Returns the state before the first job advances. */
 export function* newAccumulator(context: RunContext, plan: WorkflowPlan, status: WorkflowRunStatus): Work<Accumulator> {
-  const memberships = new GroupMemberships(status, context.turns);
+  const memberships = new GroupMemberships(status, context.groupEvents);
   if (plan.concurrency !== undefined && status.phase !== "Stopping")
     memberships.join(undefined, plan.concurrency, { ...valuesOf(context) }, context.now);
-  const isAdmitted = plan.concurrency === undefined || hasTurn(memberships.of());
+  const isAdmitted = plan.concurrency === undefined || holdsGroup(memberships.of());
 
   const shared = sharedContext(context, plan, status, observeRunStop(status, isAdmitted));
   return {

@@ -5,7 +5,7 @@
 
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
-import { type PassTime, passTime } from "#kube/pass-time.ts";
+import { type ReconcileTime, reconcileTime } from "#kube/reconcile-time.ts";
 import { maxBacklog } from "#machines/job/setup.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { parseTime } from "#util/time.ts";
@@ -31,7 +31,7 @@ export function currentRunName({ steps }: Pick<JobStatus | StepStatus, "steps">)
 export function* backlogOf(context: RunContext, jobs: readonly JobStatus[]): Work<Backlog> {
   const active = jobs.filter(isActive);
   // Fewer jobs cannot fill the backlog, so their steps set no timer.
-  const time = active.length < maxBacklog ? passTime(context.now) : context;
+  const time = active.length < maxBacklog ? reconcileTime(context.now) : context;
   let inTransit = 0;
   const waiting: Run[] = [];
   for (const job of active) {
@@ -51,7 +51,7 @@ export function* backlogOf(context: RunContext, jobs: readonly JobStatus[]): Wor
   return { inTransit, waitingForSlot };
 }
 
-function isInTransit(context: RunContext, run: Run, { now, hasPassed }: PassTime): boolean {
+function isInTransit(context: RunContext, run: Run, { now, hasPassed }: ReconcileTime): boolean {
   const { phase = "Pending", reason, startTime } = run.status ?? {};
   const start = parseTime(startTime) ?? 0;
   // The start time comes from the clock of another node, which may be ahead.

@@ -5,7 +5,7 @@ import type { Observers } from "#machines/lib/observe.ts";
 import type { CannotStartReason } from "#machines/step/status.ts";
 import { parseTime } from "#util/time.ts";
 import { memberOf, progressOfNeeds } from "#workflows/values.ts";
-import { hasTurn, whySuperseded } from "../concurrency/memberships.ts";
+import { holdsGroup, whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateIf, ifResult } from "../conditions.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
 import { cancelFacts, continuedMarker } from "./observe-stop.ts";
@@ -28,7 +28,7 @@ export const needsObservers = {
 /** The observers of a job that occupies a slot. */
 export const queueObservers = {
   GROUP_NOT_HELD: ({ job, membership }: JobContext) =>
-    job.concurrency === undefined || hasTurn(membership) || whySuperseded(membership) !== undefined ? undefined : {},
+    job.concurrency === undefined || holdsGroup(membership) || whySuperseded(membership) !== undefined ? undefined : {},
   SLOTS_SEEN: (context: JobContext, { nextAttemptTime }: JobFields) => ({
     ...slotFacts(context),
     isBackingOff: !context.hasPassed(parseTime(nextAttemptTime) ?? 0),

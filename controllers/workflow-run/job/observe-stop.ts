@@ -2,7 +2,7 @@
 
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { type CancelFacts, requestOnceReady, type StopRequest } from "#machines/job/cancel.ts";
 import { newJob } from "#machines/job/machine.ts";
 import { cancelReasons, type RetryFacts } from "#machines/job/status.ts";
@@ -75,7 +75,7 @@ function cleanupFacts(context: JobContext, { timedOutAt }: RunStop): Partial<Can
 }
 
 /** Returns the time that cleanup has used, and sets a timer for its deadline. */
-export function cleanupTimeSince(start: number, { now, hasPassed }: PassTime): number {
+export function cleanupTimeSince(start: number, { now, hasPassed }: ReconcileTime): number {
   hasPassed(start + cleanupMs);
   return now - start;
 }

@@ -6,7 +6,7 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { Runtime, RuntimeSpec } from "#api/kinds/runtime.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import { withUid } from "#kube/testing/with-uid.ts";
 import { timestamp } from "#util/time.ts";
 import { childWorkspace } from "#workflows/child-workspace.ts";
@@ -111,7 +111,7 @@ class World {
 
   private perform(effect: Effect): void {
     if (effect.type === "createSnapshot") throw new Error("inline jobs need no snapshot");
-    const context = storedJobContext({ ...this.seen(), ...passTime(this.now) }, effect.job);
+    const context = storedJobContext({ ...this.seen(), ...reconcileTime(this.now) }, effect.job);
     if (context === undefined) throw new Error(`no job ${effect.job}`);
     switch (effect.type) {
       case "createWorkspace": {

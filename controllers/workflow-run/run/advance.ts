@@ -1,6 +1,6 @@
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import type { Step } from "#kube/drive.ts";
-import { type PassTime, passTime } from "#kube/pass-time.ts";
+import type { Decision } from "#kube/reconcile.ts";
+import { type ReconcileTime, reconcileTime } from "#kube/reconcile-time.ts";
 import { withHistory } from "#machines/lib/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { type Settled, settleWith, settling, step } from "#machines/lib/settle.ts";
@@ -22,7 +22,7 @@ import { withLatestCommit } from "./latest-commit.ts";
 import { specObservers, whyDefinitionIsLost, workflowRunObservers } from "./observers.ts";
 
 /** What one reconcile has decided. */
-export interface RunUpdate extends Step<WorkflowRunStatus, Effect>, Pick<AppliedActions, "results" | "applied"> {}
+export interface RunUpdate extends Decision<WorkflowRunStatus, Effect>, Pick<AppliedActions, "results" | "applied"> {}
 
 type SettledRun = Pick<Settled<typeof workflowRunMachine>, "snapshot" | "taken"> & {
   readonly effects: readonly Effect[];
@@ -32,7 +32,7 @@ type SettledRun = Pick<Settled<typeof workflowRunMachine>, "snapshot" | "taken">
  * Computes the next status of a WorkflowRun, and the effects that follow from it. The function is pure. It yields after each job,
  * because hundreds of instances that start at once would otherwise block the controller for too long.
  */
-export function* advancing(observed: ObservedState, { now, hasPassed }: PassTime): Work<RunUpdate> {
+export function* advancing(observed: ObservedState, { now, hasPassed }: ReconcileTime): Work<RunUpdate> {
   const context: RunContext = { ...withLatestCommit(observed), now, hasPassed };
   const stored = restoreWorkflowRun(context.run.status);
 
@@ -48,7 +48,8 @@ export function* advancing(observed: ObservedState, { now, hasPassed }: PassTime
 }
 
 /** Like {@link advancing}, but without interruption. */
-export const advance = (observed: ObservedState, now: number): RunUpdate => finish(advancing(observed, passTime(now)));
+export const advance = (observed: ObservedState, now: number): RunUpdate =>
+  finish(advancing(observed, reconcileTime(now)));
 
 const unchanged = (snapshot: WorkflowRunSnapshot): SettledRun => ({ snapshot, taken: [], effects: [] });
 

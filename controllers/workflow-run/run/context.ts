@@ -3,12 +3,12 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import type { PassTime } from "#kube/pass-time.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import type { InputValue } from "#workflows/inputs.ts";
 import type { Compiled, RunValues, WorkflowPlan } from "#workflows/plan.ts";
 import { runValues } from "#workflows/values.ts";
 import type { Inbox } from "../actions/inbox.ts";
-import type { Turns } from "../concurrency/groups.ts";
+import type { GroupEvents } from "../concurrency/groups.ts";
 
 /**
  * The result of looking up a child by name: it belongs to this run, it has a different owner, or a live read confirmed
@@ -57,7 +57,7 @@ export interface ObservedState {
   /** The name of the suspended ancestor. Nothing starts in this run until that ancestor is resumed. */
   readonly heldBy?: string;
   /** The events that are due for its concurrency group memberships. */
-  readonly turns?: Turns;
+  readonly groupEvents?: GroupEvents;
   /** Returns the names of the descendant runs that are waiting for a separate Resume. */
   waitingBelow(): readonly string[];
   /** The WorkflowRuns of jobs that use Workflows, by name, as for Runs. */
@@ -76,7 +76,7 @@ export interface ObservedState {
 }
 
 /** The inputs for decisions about a run. `JobContext` extends this type, and `StepContext` extends `JobContext`. */
-export type RunContext = ObservedState & PassTime;
+export type RunContext = ObservedState & ReconcileTime;
 
 export const planIn = (source: Source): WorkflowPlan | undefined =>
   source.kind === "plan" && source.compiled.ok ? source.compiled.plan : undefined;

@@ -3,7 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { validateCreate } from "#api/validation/index.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { type LargeWorkflow, largeWorkflows, runtime, seenOf } from "#test/support/large-workflows.ts";
 import { timestamp } from "#util/time.ts";
@@ -32,7 +32,7 @@ function effort(run: WorkflowRun, children: readonly Run[], workspaces: Paramete
   const seen = seenOf(run, children, workspaces);
   const counted = new CountedRuns(seen.runs);
   counted.lookups = 0;
-  const work = advancing({ ...seen, runs: counted }, passTime(Date.parse("2100-01-01T00:00:00Z")));
+  const work = advancing({ ...seen, runs: counted }, reconcileTime(Date.parse("2100-01-01T00:00:00Z")));
   let breaks = 0;
   let most = 0;
   for (let before = 0; work.next().done !== true; before = counted.lookups) {

@@ -1,5 +1,5 @@
 import { requestOnceReady } from "#machines/job/cancel.ts";
-import type { Turn } from "#machines/step/start.ts";
+import type { StepStartFacts } from "#machines/step/start.ts";
 import { isBad } from "#machines/work/derive.ts";
 import { clip } from "#util/text.ts";
 import { stepKind } from "#workflows/steps/kinds.ts";
@@ -12,7 +12,7 @@ import type { StepContext } from "./context.ts";
 import { outerValues, ownValues } from "./scope.ts";
 
 /** Reports the state of the job and the value of `if` to a step whose predecessors have finished. */
-export function observeStart(context: StepContext): Turn {
+export function observeStart(context: StepContext): StepStartFacts {
   const { scope, step } = context;
   const [stopping, parent] = [stoppingAround(context), stopCause(context)];
   const { phase, reason, message = "" } = parent;

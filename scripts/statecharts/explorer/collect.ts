@@ -4,7 +4,7 @@ import { cpSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Lifecycle } from "#machines/index.ts";
 import type { Diagram } from "#machines/lib/diagram.ts";
-import { type NestedChart, nest } from "#machines/lib/hierarchy.ts";
+import { type NestedStatechart, nest } from "#machines/lib/hierarchy.ts";
 import { testsOf } from "../../statecharts.ts";
 import type { Change, ChartDiff } from "../../statecharts-diff/compare.ts";
 import { eventSources } from "../../statecharts-diff/feeds.ts";
@@ -113,7 +113,7 @@ function changeOf(changes: readonly Change[], side: Side, embed: (file: string) 
 }
 
 /** Lays out every combination of collapsed parents in advance, so that the page needs no layout library. */
-async function layoutsOf(chart: NestedChart): Promise<Record<string, Diagram>> {
+async function layoutsOf(chart: NestedStatechart): Promise<Record<string, Diagram>> {
   let combinations: string[][] = [[]];
   for (const { name, kind, parents } of chart.states) {
     if (kind !== "parent" || name === chart.name) continue;

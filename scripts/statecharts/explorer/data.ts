@@ -1,7 +1,7 @@
 /** The data that `collect.ts` embeds in the explorer page. */
 import type { AnyEventObject } from "xstate";
 import type { Diagram } from "#machines/lib/diagram.ts";
-import type { NestedChart } from "#machines/lib/hierarchy.ts";
+import type { NestedStatechart } from "#machines/lib/hierarchy.ts";
 import type { StatelyState } from "../stately.ts";
 
 export interface Location {
@@ -29,7 +29,7 @@ export interface TransitionData {
 }
 
 export interface ChartData {
-  readonly chart: NestedChart;
+  readonly chart: NestedStatechart;
   /** One layout for each combination of collapsed parents, by {@link layoutKey}. */
   readonly layouts: Readonly<Record<string, Diagram>>;
   /** By the ID of the flattened transition. */
@@ -63,7 +63,7 @@ export interface ExplorerData {
 }
 
 /** Identifies a set of collapsed parents. A parent inside a collapsed parent makes no difference. */
-export function layoutKey({ states }: NestedChart, collapsed: readonly string[]): string {
+export function layoutKey({ states }: NestedStatechart, collapsed: readonly string[]): string {
   return states
     .filter(({ name, parents }) => collapsed.includes(name) && !parents.some((parent) => collapsed.includes(parent)))
     .map(({ name }) => name)

@@ -6,7 +6,7 @@ import { ownResources, persistentWorkspaces, workflowRuns } from "#api/resources
 import { type Client, pathOf, type ResourceType } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { lifecycles } from "#machines/index.ts";
-import { type ChartModel, describe } from "#machines/lib/describe.ts";
+import { describe, type StatechartModel } from "#machines/lib/describe.ts";
 import { transitionTable, writerTables } from "#machines/lib/transition-table.ts";
 import { uniteTables, uniteWriters } from "#machines/lib/union.ts";
 import { released } from "#machines/released.ts";
@@ -115,7 +115,7 @@ async function answer(client: Client, resource: ResourceType<Any>, object: Any, 
 const taken = (code: number) => (code === 200 ? true : code === 403 || code === 422 ? false : code);
 
 /** Returns the shortest path to a phase in the statechart, regardless of the writer. */
-function pathTo(chart: ChartModel, target: string): string[] {
+function pathTo(chart: StatechartModel, target: string): string[] {
   const open = [{ at: chart.initial, path: [chart.initial] }];
   const seen = new Set([chart.initial]);
   for (let next = open.shift(); next !== undefined; next = open.shift()) {

@@ -5,8 +5,8 @@ import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { JobStatus, StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import type { JobTurnEvent, QueueEvent } from "#machines/job/start.ts";
-import type { RetryEvent, TurnEvent } from "#machines/step/start.ts";
+import type { CommonJobEvent, QueueEvent } from "#machines/job/start.ts";
+import type { RetryEvent, StepStartEvent } from "#machines/step/start.ts";
 import type { SuspensionEvent } from "#machines/work/cleanup.ts";
 import {
   cleanupTurn,
@@ -98,7 +98,7 @@ export function jobScenes<S extends WorkflowStage>(
   const needing = run({ needs: ["first"] }, { timeout: "1m" });
   const { bySelection, byFilter, id } = leavingOut(build);
   const cancel = { type: "CANCEL", reason: "TimedOut", message: "too late", now: 0 } as const;
-  const needs: Scene<S, JobTurnEvent>[] = [
+  const needs: Scene<S, CommonJobEvent>[] = [
     scene("a job whose dependency is running", { ...needsSeen, needs: ["Running"] }, needing),
     scene("a job whose dependency fails", failedNeed, needing),
     scene("a waiting job of a run that times out", cancel, needing),
@@ -141,7 +141,7 @@ export const arrangeSuspension = (stage: WorkflowStage, { isSuspended }: Suspens
 
 export const arrangeQueue = { GROUP_NOT_HELD: exists, SLOTS_SEEN: exists };
 
-export const arrangeNeeds: Omit<Arrangements<WorkflowStage, JobTurnEvent>["arrange"], "CANNOT_START"> = {
+export const arrangeNeeds: Omit<Arrangements<WorkflowStage, CommonJobEvent>["arrange"], "CANNOT_START"> = {
   CANCEL: exists, // the run times out
   NEEDS_SEEN: exists,
   async IF_EVALUATED(stage, { dependencies }) {
@@ -165,7 +165,7 @@ export function stepScenes<S extends WorkflowStage>(
   Stage: StageClass<S>,
   restore: (status: StepStatus) => AnyMachineSnapshot,
   subject: StepSpec,
-): Scene<S, TurnEvent | RetryEvent>[] {
+): Scene<S, StepStartEvent | RetryEvent>[] {
   const create = (more: Partial<StepSpec>, settings: Partial<JobSpec> = {}) => {
     const build = job([step("first"), { ...subject, name: "subject", ...more }], settings);
     const actions = { build: { steps: [step("test")] } };
@@ -174,7 +174,7 @@ export function stepScenes<S extends WorkflowStage>(
       ({ status }) => status?.jobs?.build?.steps?.[1]?.phase,
     );
   };
-  const scene = (name: string, event: TurnEvent, more: Partial<StepSpec> = {}) =>
+  const scene = (name: string, event: StepStartEvent, more: Partial<StepSpec> = {}) =>
     oneEvent(name, restore({ name: "subject", phase: "Waiting" }), event, () => create(more));
   const retried = (phase: StepStatus["phase"]): Scene<S, RetryEvent> => {
     const ended = { name: "subject", phase };
@@ -225,7 +225,7 @@ export function lateCleanupScene<S extends WorkflowStage>(
 
 export async function arrangeTurn(
   stage: WorkflowStage,
-  { isSuspended, stopping, failedStep }: TurnEvent,
+  { isSuspended, stopping, failedStep }: StepStartEvent,
 ): Promise<void> {
   const reaches = (phase: string) => stage.until(async () => (await stage.subject()).status?.phase === phase);
   await stage.exists();

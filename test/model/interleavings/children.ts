@@ -3,7 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import { retryOf } from "#api/runs.ts";
 import { type Seen, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle, step } from "#machines/lib/settle.ts";
 import {
@@ -45,7 +45,7 @@ export function reconcileWorkspace(
     machine: persistentWorkspaceMachine,
     snapshot: restorePersistentWorkspace(workspace.status),
     observe: (current) =>
-      nextEvent(persistentWorkspaceMachine, current, workspaceObservers, { ...seen, ...passTime(now) }),
+      nextEvent(persistentWorkspaceMachine, current, workspaceObservers, { ...seen, ...reconcileTime(now) }),
   });
   return changed ? { ...workspace, status: persistentWorkspaceStatus(snapshot) } : undefined;
 }

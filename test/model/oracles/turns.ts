@@ -2,9 +2,9 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { maxJobAttempts } from "#api/kinds/workflow-run.ts";
-import type { JobTurnEvent, QueueEvent } from "#machines/job/start.ts";
+import type { CommonJobEvent, QueueEvent } from "#machines/job/start.ts";
 import type { RetryFacts } from "#machines/job/status.ts";
-import type { TurnEvent } from "#machines/step/start.ts";
+import type { StepStartEvent } from "#machines/step/start.ts";
 import type { CleanupFacts } from "#machines/work/cleanup.ts";
 import { parseTime } from "#util/time.ts";
 import { always, claims, field, has, isSameMessage, type Move, number, type Oracle, type Status } from "./oracle.ts";
@@ -66,7 +66,7 @@ function checkReopened({ before, event, after }: Move): string[] {
   });
 }
 
-type EventOf<Type> = Extract<JobTurnEvent | QueueEvent, { type: Type }>;
+type EventOf<Type> = Extract<CommonJobEvent | QueueEvent, { type: Type }>;
 
 export const reopenable = Object.fromEntries(ends.map((phase) => [phase, always("RETRY_REQUESTED")]));
 
@@ -167,7 +167,7 @@ export const stepCancelled: Decide = (_, event) =>
   cleansUp(event) && field(event, "checksStatus") && field(event, "value") ? undefined : ["Stopping"];
 
 const turnSeen: Decide = (_, event) => {
-  const { job, stopping, checksStatus, failedStep, value, message, ...turn } = event as TurnEvent;
+  const { job, stopping, checksStatus, failedStep, value, message, ...turn } = event as StepStartEvent;
   const isOver = stopping.length > 0 && !cleansUp(event);
   if (!["Running", "Stopping"].includes(job.phase) || isOver || turn.isSuspended) return ["stays"];
   if (cleansUp(event) && (turn.isGate || !checksStatus)) return ["Skipped", job.reason, job.message];

@@ -2,7 +2,7 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { JobMatrixEvent, JobMatrixSnapshot } from "#machines/job-matrix/machine.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
-import { jobTurnSamples } from "./turns.ts";
+import { commonJobSamples } from "./turns.ts";
 
 const message = "text for people";
 
@@ -24,7 +24,7 @@ export const instancesSeen = (...all: JobStatus[]) => ({
 export const withFailFast = (first: JobStatus) => ({ ...instancesSeen(first, { phase: "Running" }), failFast: true });
 
 const samples: Samples<JobMatrixEvent> = {
-  ...jobTurnSamples,
+  ...commonJobSamples,
   INSTANCES_SEEN: [
     instancesSeen({ phase: "Failed" }, { phase: "Running" }),
     withFailFast({ phase: "Failed" }),

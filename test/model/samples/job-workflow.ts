@@ -2,14 +2,14 @@ import type { AnyMachineSnapshot } from "xstate";
 import { type JobWorkflowEvent, type JobWorkflowSnapshot, restoreJobWorkflow } from "#machines/job-workflow/machine.ts";
 import { maxCollisions } from "#machines/step/status.ts";
 import { at, bucket, type Samples, type Walk } from "./samples.ts";
-import { jobTurnSamples, queueSamples } from "./turns.ts";
+import { commonJobSamples, queueSamples } from "./turns.ts";
 
 const message = "text for people";
 const retry = { attempts: 2, backoffMs: 1000 };
 const workflowRunName = "ci-build-1a2b3c4d";
 
 const samples: Samples<JobWorkflowEvent> = {
-  ...jobTurnSamples,
+  ...commonJobSamples,
   ...queueSamples,
   INPUTS_RESOLVED: [{ type: "INPUTS_RESOLVED", now: at(1) }],
   RUNTIME_MISSING: [{ type: "RUNTIME_MISSING", message }],

@@ -3,7 +3,7 @@ import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { type JobEvent, type JobSnapshot, restoreJob } from "#machines/job/machine.ts";
 import { maxCollisions } from "#machines/step/status.ts";
 import { artifact, at, bucket, type Samples, type Walk } from "./samples.ts";
-import { cleaningUp, jobTurnSamples, outOfTime, queueSamples, resumedRun, suspendedRun } from "./turns.ts";
+import { cleaningUp, commonJobSamples, outOfTime, queueSamples, resumedRun, suspendedRun } from "./turns.ts";
 
 const message = "text for people";
 const retry = { attempts: 100, backoffMs: 0 };
@@ -43,7 +43,7 @@ const stages: readonly StepStatus[][] = [
 ];
 
 export const jobSamples: Samples<JobEvent> = {
-  ...jobTurnSamples,
+  ...commonJobSamples,
   ...queueSamples,
   BACKLOG_SEEN: [
     { type: "BACKLOG_SEEN", backlog: 55, inGroup: false },

@@ -1,6 +1,6 @@
 /** The samples that all kinds of jobs, or all kinds of steps, share. */
-import type { JobTurnEvent, QueueEvent } from "#machines/job/start.ts";
-import type { TurnEvent } from "#machines/step/start.ts";
+import type { CommonJobEvent, QueueEvent } from "#machines/job/start.ts";
+import type { StepStartEvent } from "#machines/step/start.ts";
 import { at, type Samples } from "./samples.ts";
 
 const message = "text for people";
@@ -25,7 +25,7 @@ const cleanupJob = { ...cancel, allowsCleanup: true, checksStatus: true, value: 
 export const suspendedRun = { type: "SUSPENSION_SEEN", isSuspended: true, now: at(26) } as const;
 export const resumedRun = { type: "SUSPENSION_SEEN", isSuspended: false, now: at(28) } as const;
 
-export const jobTurnSamples: Samples<JobTurnEvent> = {
+export const commonJobSamples: Samples<CommonJobEvent> = {
   CANCEL: [
     cancel,
     cleanupJob,
@@ -93,7 +93,7 @@ export const stepCancelSamples = [
   { ...cleanupStep, stopping: [{ ...cleaningUp, steps: ["Skipped", "Waiting"] }] },
 ] as const;
 
-export const invalidTurn: TurnEvent = {
+export const invalidTurn: StepStartEvent = {
   type: "TURN_SEEN",
   job: { phase: "Running", message: "" },
   stopping: [],
@@ -104,14 +104,14 @@ export const invalidTurn: TurnEvent = {
   message,
   now,
 };
-export const turn: TurnEvent = { ...invalidTurn, value: true };
-export const cleanupTurn: TurnEvent = {
+export const turn: StepStartEvent = { ...invalidTurn, value: true };
+export const cleanupTurn: StepStartEvent = {
   ...turn,
   job: { phase: "Stopping", reason: "TimedOut", message: "too late" },
   stopping: [cleaningUp],
 };
 
-export const turnSamples: readonly TurnEvent[] = [
+export const turnSamples: readonly StepStartEvent[] = [
   turn,
   invalidTurn,
   cleanupTurn,

@@ -4,7 +4,7 @@ import { annotations } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { watchGroups } from "#controllers/workflow-run/concurrency/groups.ts";
 import { groupObservers, type ObservedGroup } from "#controllers/workflow-run/concurrency/observe-group.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import type { GroupFacts, GroupMember } from "#machines/concurrency/group.ts";
 import { concurrencyMachine } from "#machines/concurrency/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
@@ -50,7 +50,7 @@ class Cluster extends ControlPlane {
   async observe(name: string): Promise<ObservedGroup | undefined> {
     await this.settle();
     const run = await this.client.of(workflowRuns).get({ name, namespace });
-    return this.#observe(run, passTime(this.clock.now())).at(-1);
+    return this.#observe(run, reconcileTime(this.clock.now())).at(-1);
   }
 }
 

@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { ConcurrencyStatus, JobStatus } from "#api/kinds/workflow-run.ts";
-import type { JobTurnEvent, QueueEvent, Slots } from "#machines/job/start.ts";
+import type { CommonJobEvent, QueueEvent, Slots } from "#machines/job/start.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { leavingOut } from "../arrangements/turns.ts";
 import {
@@ -40,14 +40,14 @@ export const sentByRetry = { RETRY_REQUESTED: "a Retry WorkflowAction" };
 export function waitingCases<Event extends { readonly type: string }>(
   build: JobSpec,
   resolved: Event,
-): Record<string, Case<Objects, Event | JobTurnEvent>> {
+): Record<string, Case<Objects, Event | CommonJobEvent>> {
   const plan = planWith(build);
   const after = (
     id: string,
     status: JobStatus,
     value: boolean,
     condition?: string,
-  ): Case<Objects, Event | JobTurnEvent> => {
+  ): Case<Objects, Event | CommonJobEvent> => {
     const all = dependencies.map((each) => (each.id === id ? { id, ...status } : each));
     return [
       { plan: condition ? planWith({ ...build, if: condition }) : plan, jobs: { [id]: status } },
@@ -104,7 +104,7 @@ export function waitingCases<Event extends { readonly type: string }>(
 export function instanceCases<Event>(
   build: JobSpec,
   resolved: Event,
-): Record<string, Case<Objects, Event | JobTurnEvent>> {
+): Record<string, Case<Objects, Event | CommonJobEvent>> {
   const instance = (failFast: boolean): Objects => ({
     plan: planWith({ ...build, strategy: { matrix: { n: [1, 2] }, "fail-fast": failFast } }),
     id: "build.1",
@@ -125,7 +125,7 @@ export function instanceCases<Event>(
 export function groupCases<Event>(
   build: JobSpec,
   resolved: Event,
-): Record<string, Case<Objects, Event | JobTurnEvent | QueueEvent>> {
+): Record<string, Case<Objects, Event | CommonJobEvent | QueueEvent>> {
   const plan = planWith({ ...build, concurrency: { group: "deploy" } });
   const message = "displaced";
   const member = (phase: ConcurrencyStatus["phase"], more: Partial<ConcurrencyStatus> = {}): Objects => ({
@@ -173,7 +173,7 @@ export function queuedCases<Event>(build: JobSpec, due: (status: JobStatus) => E
     };
   const timedOut =
     (cleanupUsedMs: number) =>
-    (status: JobStatus): Case<Objects, Event | JobTurnEvent | QueueEvent> => [
+    (status: JobStatus): Case<Objects, Event | CommonJobEvent | QueueEvent> => [
       {
         plan: cleanup,
         run: { ...terminatedRun.run, reason: "TimedOut", stopTime: timestamp(now - 400_000) },

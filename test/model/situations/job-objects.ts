@@ -8,7 +8,7 @@ import { contextOf, matrixStopOf, newAccumulator } from "#controllers/workflow-r
 import type { JobContext } from "#controllers/workflow-run/job/context.ts";
 import type { Found, ObservedState } from "#controllers/workflow-run/run/context.ts";
 import { freeBytes } from "#controllers/workflow-run/status/budget.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import { seenOf } from "#test/support/large-workflows.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { finish } from "#util/work.ts";
@@ -104,7 +104,7 @@ export function jobContextOf(status: JobStatus, objects: Objects): JobContext {
   };
   const subject = plan.ok && planOf(plan.plan, id);
   if (!subject) throw new RangeError(`there is no job ${id}: ${JSON.stringify(plan)}`);
-  const state = finish(newAccumulator({ ...seen, ...passTime(objects.now ?? now) }, plan.plan, runStatus));
+  const state = finish(newAccumulator({ ...seen, ...reconcileTime(objects.now ?? now) }, plan.plan, runStatus));
   const context = contextOf(state, subject, id, id === subject.id ? {} : { stop: matrixStopOf(state, subject) });
   return {
     ...context,

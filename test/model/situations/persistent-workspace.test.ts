@@ -6,7 +6,7 @@ import type { SeenPod } from "#controllers/persistent-workspace/dedicated-pod.ts
 import { type Seen, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import { makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import type { ContainerStatus, Pod } from "#kube/builtin.ts";
-import { type PassTime, passTime } from "#kube/pass-time.ts";
+import { type ReconcileTime, reconcileTime } from "#kube/reconcile-time.ts";
 import {
   type PersistentWorkspaceEvent as Event,
   persistentWorkspaceMachine,
@@ -24,7 +24,7 @@ const pod = (meta: Partial<ObjectMeta> = {}, phase: "Running" | "Pending" | "Fai
   status: { phase, conditions: [{ type: "Ready", status: phase === "Running" ? "True" : "False" }] },
 });
 
-type Case = Situation<typeof persistentWorkspaceMachine, Seen & PassTime>;
+type Case = Situation<typeof persistentWorkspaceMachine, Seen & ReconcileTime>;
 type Status = Parameters<Case>[0];
 type Expected = { readonly [Type in Event["type"]]?: Omit<Extract<Event, { type: Type }>, "type"> | false };
 interface Given extends Partial<Seen> {
@@ -47,7 +47,7 @@ function situation({ meta, spec, ...given }: Given, expected: Expected | ((statu
     activeRuns: 0,
     lastCompletion: now - 999,
     usageDue: now,
-    ...passTime(now),
+    ...reconcileTime(now),
     ...given,
   };
   return (status) => {

@@ -2,7 +2,7 @@ import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { recoveryObservers, type Seen } from "#controllers/run-recovery/observe.ts";
 import { type Seen as Decision, type Intent, schedulerObservers } from "#controllers/scheduler/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
-import { type PassTime, passTime } from "#kube/pass-time.ts";
+import { type ReconcileTime, reconcileTime } from "#kube/reconcile-time.ts";
 import { outcomeEvent } from "#machines/attempt/outcome.ts";
 import { type LostReason, type RunEvent, runMachine } from "#machines/run/machine.ts";
 import { parseTime, timestamp } from "#util/time.ts";
@@ -82,7 +82,7 @@ const scheduling: Record<string, Scheduling> = {
   "an earlier assignment was not claimed": firstAttempt(decided(runOf(), { kind: "takeBack", epoch: 0 })),
 };
 
-type Recovery = Situation<typeof runMachine, Seen & PassTime>;
+type Recovery = Situation<typeof runMachine, Seen & ReconcileTime>;
 const pod = (status: Pod["status"] = {}, meta = {}): Pod => ({
   metadata: { name: "pod-a", uid: "uid-a", ...meta },
   spec: { containers: [] },
@@ -92,7 +92,7 @@ const found =
   ({ spec, ...given }: Partial<Seen> & { spec?: Partial<RunSpec> }, ...reports: RunEvent[]): Recovery =>
   ({ completionTime }) => {
     const run = runOf({ paused: true, ...spec });
-    const seen = { run, pod: pod(), runtimeExists: true, runningSince: undefined, ...passTime(now), ...given };
+    const seen = { run, pod: pod(), runtimeExists: true, runningSince: undefined, ...reconcileTime(now), ...given };
     return completionTime === undefined ? { seen, reports } : undefined;
   };
 const lost = (reason: LostReason, text: string, maxAttempts = 1): RunEvent => ({

@@ -1,7 +1,7 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { findStep, type StepContext } from "#controllers/workflow-run/step/context.ts";
-import type { TurnEvent } from "#machines/step/start.ts";
+import type { StepStartEvent } from "#machines/step/start.ts";
 import { timestamp } from "#util/time.ts";
 import type { StepPlan } from "#workflows/plan.ts";
 import { job, step } from "../arrangements/workflow-stage.ts";
@@ -67,11 +67,14 @@ const facts = {
   message: "its if condition is false: success()",
   now,
 } as const;
-export const turn: TurnEvent = { ...facts, value: true };
+export const turn: StepStartEvent = { ...facts, value: true };
 
 /** The situations that all kinds of waiting steps share. */
-export function turnCases<Event>(subject: StepSpec, due: Event): Record<string, Case<StepObjects, Event | TurnEvent>> {
-  const reports = (more: Partial<TurnEvent>, objects: Partial<StepObjects>, spec: Partial<StepSpec> = {}) =>
+export function turnCases<Event>(
+  subject: StepSpec,
+  due: Event,
+): Record<string, Case<StepObjects, Event | StepStartEvent>> {
+  const reports = (more: Partial<StepStartEvent>, objects: Partial<StepObjects>, spec: Partial<StepSpec> = {}) =>
     [
       { plan: stepPlan({ ...subject, ...spec }), ...objects },
       { ...facts, isGate: subject.suspend !== undefined, ...more },

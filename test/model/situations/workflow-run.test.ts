@@ -10,7 +10,7 @@ import {
   specObservers,
   workflowRunObservers,
 } from "#controllers/workflow-run/run/observers.ts";
-import { passTime } from "#kube/pass-time.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import { type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import type { WorkflowRunFields } from "#machines/workflow-run/status.ts";
 import { seenOf } from "#test/support/large-workflows.ts";
@@ -39,7 +39,7 @@ const runWith = (spec: WorkflowRunSpec) => ({
 const plain: RunContext = {
   ...seenOf(runWith({})),
   source: graph(),
-  ...passTime(now),
+  ...reconcileTime(now),
 };
 const soFar = ({ jobs }: WorkflowRunFields) => jobs && { outputs };
 
@@ -99,7 +99,7 @@ const elapsed =
   (ms: number, isLate: boolean): RunSituation =>
   (status) => {
     const time = (parseTime(status.startTime) ?? now) + ms;
-    return situation({ run: timed, ...passTime(time) }, () => [
+    return situation({ run: timed, ...reconcileTime(time) }, () => [
       isLate && { type: "TIME_OUT", message: "the run took longer than 1m", now: time },
     ])(status);
   };
@@ -243,7 +243,7 @@ testObservers("workflow-run", {
 test("a timeout counts only while the statechart would accept it", () => {
   const seen = { ...plain, run: timed };
   const status: WorkflowRunStatus = { phase: "Running", startTime: timestamp(1000) };
-  const [early, late] = [passTime(60_999), passTime(61_000)];
+  const [early, late] = [reconcileTime(60_999), reconcileTime(61_000)];
   expect([observeEnding({ ...seen, ...early }, status), early.nextDeadline()]).toEqual([undefined, 61_000]);
   expect(observeEnding({ ...seen, ...late }, status)?.type).toBe("TIME_OUT");
   expect(observeEnding({ ...plain, ...late }, status)).toBeUndefined();

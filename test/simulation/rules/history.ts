@@ -1,7 +1,7 @@
 import type { StoredHistory } from "#api/history/record.ts";
 import { type Timeline, type TimelineEntry, timelineOf } from "#api/history/timeline.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { kindCharts } from "#machines/index.ts";
+import { kindLifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
@@ -9,7 +9,7 @@ import { maxSkewMs, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 const models = new Map<string, ReturnType<typeof describe>>(
-  kindCharts.map(({ kind, machine }) => [kind, describe(machine)]),
+  kindLifecycles.map(({ kind, machine }) => [kind, describe(machine)]),
 );
 
 /** The kind of simulated process that plays each writer. */

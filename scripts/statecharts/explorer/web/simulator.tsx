@@ -1,10 +1,10 @@
 import { useState } from "preact/hooks";
 import type { AnyEventObject, AnyMachineSnapshot } from "xstate";
-import type { NestedChart } from "#machines/lib/hierarchy.ts";
+import type { NestedStatechart } from "#machines/lib/hierarchy.ts";
 import { type Outcome, parseEvent } from "../simulate.ts";
 
 interface Props {
-  readonly chart: NestedChart;
+  readonly chart: NestedStatechart;
   readonly snapshot: AnyMachineSnapshot;
   /** What happened to each event that was sent. */
   readonly outcomes: readonly Outcome[];
@@ -28,7 +28,7 @@ export function Simulator({ chart, snapshot, outcomes, options, routes, onSelect
       </h2>
       <p>{current?.description}</p>
       <div class="controls">
-        {outgoing.map(({ id, flatIds, event, guard, moves, to, description }) => {
+        {outgoing.map(({ id, flatIds, event, guard, changesState, to, description }) => {
           const route = flatIds.map((each) => routes.get(each)).find(Boolean) ?? [];
           const title =
             route.length > 0 ? description : "No sample event takes this transition in the current context.";
@@ -39,7 +39,7 @@ export function Simulator({ chart, snapshot, outcomes, options, routes, onSelect
           return (
             <button key={id} type="button" disabled={route.length === 0} title={title} onClick={take}>
               {route.length > 1 && <small>{route[0]?.type}, then </small>}
-              {event} {guard !== undefined && <small>[{guard}]</small>} {moves ? `→ ${to}` : "↻"}
+              {event} {guard !== undefined && <small>[{guard}]</small>} {changesState ? `→ ${to}` : "↻"}
             </button>
           );
         })}
@@ -72,12 +72,12 @@ export function Simulator({ chart, snapshot, outcomes, options, routes, onSelect
   );
 }
 
-function summarize({ transitions }: NestedChart, { event, snapshot, taken, error }: Outcome): string {
+function summarize({ transitions }: NestedStatechart, { event, snapshot, taken, error }: Outcome): string {
   if (error !== undefined) return `${event.type} threw ${error}`;
   const transition = transitions.find(({ flatIds }) => taken !== undefined && flatIds.includes(taken));
   if (transition === undefined) return `${event.type} is ignored`;
   const effects = transition.effects.length === 0 ? "" : `, emits ${transition.effects.join(", ")}`;
-  return `${event.type} ${transition.moves ? "→" : "stays in"} ${snapshot.value}${effects}`;
+  return `${event.type} ${transition.changesState ? "→" : "stays in"} ${snapshot.value}${effects}`;
 }
 
 /** Guards read the data in an event, so the user can choose any sample and edit it. */

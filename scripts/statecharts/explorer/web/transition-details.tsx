@@ -10,8 +10,8 @@ interface Props {
   readonly onOpen: (location: Location) => void;
 }
 
-const titleOf = ({ from, event, guard, moves, to }: NestedTransition) =>
-  `${from}: ${event}${guard === undefined ? "" : ` [${guard}]`} ${moves ? `→ ${to}` : "↻"}`;
+const titleOf = ({ from, event, guard, changesState, to }: NestedTransition) =>
+  `${from}: ${event}${guard === undefined ? "" : ` [${guard}]`} ${changesState ? `→ ${to}` : "↻"}`;
 
 /** Describes the selected transitions, with links to their source lines and tests. */
 export function TransitionDetails(props: Props) {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { type Drive, drive } from "#kube/drive.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
+import { type Reconciler, reconcileObject } from "#kube/reconcile.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 
@@ -10,9 +10,9 @@ interface Seen {
 
 const problem = (code: number, reason: string) => new StatusError(failure(code, reason, reason));
 
-function setup(overrides: Partial<Drive<Seen, string, string>> = {}, signal?: AbortSignal) {
+function setup(overrides: Partial<Reconciler<Seen, string, string>> = {}, signal?: AbortSignal) {
   const calls: string[] = [];
-  const shape: Drive<Seen, string, string> = {
+  const shape: Reconciler<Seen, string, string> = {
     gather: () => ({ phase: "Pending" }),
     step: () => ({ changed: true, status: "Running", effects: ["start", "tell"] }),
     persist: async (seen, status) => {
@@ -24,12 +24,12 @@ function setup(overrides: Partial<Drive<Seen, string, string>> = {}, signal?: Ab
     nextWake: (status) => after(1000, status),
     ...overrides,
   };
-  return { calls, outcome: drive(shape, new VirtualClock(5000), signal) };
+  return { calls, outcome: reconcileObject(shape, new VirtualClock(5000), signal) };
 }
 
 const cases: Record<
   string,
-  { shape: Partial<Drive<Seen, string, string>>; calls: string[]; outcome: Outcome | { kind: "retry" } }
+  { shape: Partial<Reconciler<Seen, string, string>>; calls: string[]; outcome: Outcome | { kind: "retry" } }
 > = {
   "one write, then the effects in order, then the wait": {
     shape: {},
@@ -67,7 +67,7 @@ test.each(Object.entries(cases))("%s", async (_, { shape, calls, outcome }) => {
 
 const error = new Error("no");
 
-test.each<[string, (number | undefined)[], Partial<Drive<Seen, string, string>>, Outcome]>([
+test.each<[string, (number | undefined)[], Partial<Reconciler<Seen, string, string>>, Outcome]>([
   ["the earliest future deadline sets the timer", [9000, 5200, 4000, 7000], {}, after(200, "a deadline")],
   ["a past or absent deadline sets no timer", [4000, 5000, undefined], { nextWake: () => done }, done],
   ["a deadline does not delay an earlier pass", [9000], {}, after(1000, "Running")],
