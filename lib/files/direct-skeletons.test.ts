@@ -8,7 +8,7 @@ import { pooledDisk } from "#files/disk.ts";
 import { type RunLayout, runLayout, runParents } from "#files/layout.ts";
 import { hasNoResults, prepareRun, removeRun } from "#files/runs.ts";
 import { openSystemFiles } from "#files/system-files.ts";
-import { preparedRun, treeOf } from "#files/testing/prepared-run.ts";
+import { preparedRun, treeOf } from "#test/support/prepared-run.ts";
 
 let top = "";
 beforeEach(() => {

@@ -6,8 +6,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { pooledDisk } from "#files/disk.ts";
 import { removeRun } from "#files/runs.ts";
 import { openSystemFiles } from "#files/system-files.ts";
-import { preparedRun, treeOf } from "#files/testing/prepared-run.ts";
 import { canMount, mountBind, mountTmpfs, unmount } from "#test/support/mounts.ts";
+import { preparedRun, treeOf } from "../../support/prepared-run.ts";
 
 let root = "";
 beforeEach(() => {
