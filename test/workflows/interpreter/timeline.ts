@@ -31,6 +31,11 @@ export class Timeline {
     return () => this.now >= due;
   }
 
+  /** Like {@link after}, but another event at the same time can take effect first. */
+  timeout(ms: number | undefined): Predicate {
+    return this.after(ms === undefined || this.#isOrdered ? ms : ms + this.drawLatency(0.1));
+  }
+
   /** Returns a predicate that becomes true after the latency of some API requests. */
   latency(requests = 1): Predicate {
     return this.after(this.drawLatency(requests));

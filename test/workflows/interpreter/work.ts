@@ -37,7 +37,7 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
   const env = renderAll({ ...run.workflow.env, ...job.env }, contexts);
   if (job.batch) return yield* runBatch(instance, job.batch, env);
   const workspace = { variables: {}, artifacts: {}, isPodStarting: job.isolation === "Pod" };
-  const hasTimedOut = run.time.after(timeoutOf(job));
+  const hasTimedOut = run.time.timeout(timeoutOf(job));
   const scope = { run, workspace, attempt, contexts, env, stepEnv: [], downloads: [], isCancelled, hasTimedOut };
   const result = yield* runSteps({ ...scope, isAborted: run.isTerminated }, job.steps ?? []);
   if (hasTimedOut()) run.applied.add("job: times out");
