@@ -9,6 +9,8 @@ Usage: $0 REGISTRY [OPTION...]
 Installs the kruntimes platform, Runtimes for Bash, Python and Node.js, and an artifact store with Helm, and checks them with a
 workflow. If the releases exist, this command upgrades them and keeps their values.
 
+REGISTRY is the registry that you passed to push-images.sh, or "localhost" for the images of load-images.sh.
+
 To add the Runtime ubuntu-latest for GitHub workflows, pass --runtimes-values charts/kruntimes-runtimes/values-ci.yaml.
 
 Options:
@@ -45,6 +47,7 @@ set_option() {
   esac
 }
 parse_arguments "$@"
+parse_registry
 
 for program in helm kubectl; do command -v $program >/dev/null || fail "$program is not installed, or is not in your PATH."; done
 [[ $(helm upgrade --help) = *--reset-then-reuse-values* ]] || fail "Helm $(helm version --short) is too old. Install Helm 3.14 or later."

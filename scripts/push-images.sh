@@ -1,47 +1,25 @@
 #!/usr/bin/env bash
 set -euo pipefail
 . "$(dirname "$0")/install/common.sh"
+. "$(dirname "$0")/install/images.sh"
 
 usage() {
   cat <<EOF
 Usage: $0 REGISTRY [OPTION...]
 
-Builds the kruntimes images for amd64 and arm64, and pushes them to your registry.
+Builds the kruntimes images for amd64 and arm64, and pushes them to your registry. For kind, minikube, k3d or Docker Desktop,
+use load-images.sh instead.
 
 Options:
-  --tag TAG               tag of the images (default: $tag)
   --arch ARCH             only build for amd64 or for arm64
-  --builder NAME          docker or buildah (default: docker if it has Buildx, otherwise buildah)
-  --image NAME            only build this image: platform, bash, python, node, store, python-data or ci
-                          (repeatable; default: all except python-data and ci)
-  --build-arg NAME=VALUE  set a build argument, such as DEBIAN for a mirror of the base image (repeatable)
-  --ca-file FILE          CA certificates for downloads, behind a proxy that inspects TLS
+$(build_usage)
 EOF
 }
 
-builder=
-images=
-values=
-flags=()
-set_option() {
-  case $1 in
-    --builder) builder=$2 ;;
-    --image) images="$images $2" ;;
-    --build-arg) flags+=(--build-arg "$2") ;;
-    --ca-file) flags+=(--secret "id=ca,src=$2") ;;
-    *) return 1 ;;
-  esac
-}
+set_option() { set_build_option "$@"; }
 parse_arguments "$@"
-
-for name in $images; do
-  [ "$name" = platform ] || [ -e "$root/images/$name.Dockerfile" ] || usage_error "unknown image \"$name\""
-done
-if [ -z "$builder" ]; then
-  if docker buildx version >/dev/null 2>&1; then builder=docker; else builder=buildah; fi
-fi
-[[ $builder =~ ^(docker|buildah)$ ]] || usage_error "--builder must be docker or buildah, not \"$builder\""
-command -v "$builder" >/dev/null || fail "$builder is not installed. Install Docker with the Buildx plugin, or buildah."
+parse_registry
+check_build_options
 platforms=linux/${arch:-amd64,linux/arm64}
 
 # push_with_BUILDER IMAGE BUILD-ARGUMENT...
@@ -59,17 +37,16 @@ push_with_buildah() {
   buildah manifest push --all $tls "$1" "docker://$1"
 }
 
-for name in ${images:-store bash python node platform}; do
-  image=$registry/kruntimes-$name:$tag file=images/$name.Dockerfile
-  [ "$name" != platform ] || image=$registry/kruntimes:$tag file=Dockerfile
-  step "Building and pushing $image for $platforms"
-  "push_with_$builder" "$image" --file "$root/$file" ${flags[@]+"${flags[@]}"} "$root" || fail \
-    "could not build or push $image. These are common causes:" \
+push_image() {
+  step "Building and pushing $1 for $platforms"
+  "push_with_$builder" "$@" || fail \
+    "could not build or push $1. These are common causes:" \
     "- \"exec format error\": install QEMU (the package qemu-user-static), or pass --arch with this machine's architecture." \
-    "- \"Multi-platform build is not supported\": run \"docker buildx create --use\"." \
+    "- \"Multi-platform build is not supported\", or \"connection refused\" for a registry on localhost:" \
+    "  run \"docker buildx create --use --driver-opt network=host\"." \
     "- \"unauthorized\" or \"denied\": run \"$builder login ${registry%%/*}\"."
-done
+}
+for_each_image push_image
 
-[[ "$images " != *" ci "* ]] || values=" --runtimes-values $root/charts/kruntimes-runtimes/values-ci.yaml"
 step "The images are pushed. To install them, run this command with the namespace for your Runtimes:"
-echo "$(dirname "$0")/install.sh $registry --tag $tag${arch:+ --arch $arch}$values --namespace NAMESPACE"
+print_install_command ${arch:+--arch "$arch"}

@@ -1,7 +1,7 @@
-# Shared by push-images.sh and install.sh (sourced). Both scripts must work with bash 3.2, which macOS ships.
+# Shared by push-images.sh, load-images.sh and install.sh (sourced). These scripts must work with bash 3.2, which macOS ships.
 
 root=$(cd -P "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-registry=
+operand=
 arch=
 
 # The tag includes the commit, because Kubernetes does not replace Pods whose image name is unchanged.
@@ -21,7 +21,7 @@ usage_error() {
 
 step() { printf '\n==> %s\n' "$1"; }
 
-# parse_arguments ARGUMENT...: sets $registry, $tag and $arch, and calls `set_option NAME VALUE` for every other option.
+# parse_arguments ARGUMENT...: sets $operand, $tag and $arch, and calls `set_option NAME VALUE` for every other option.
 parse_arguments() {
   while [ $# -gt 0 ]; do
     case $1 in
@@ -37,15 +37,20 @@ parse_arguments() {
         shift 2
         ;;
       *)
-        [ -z "$registry" ] || usage_error "unexpected argument \"$1\""
-        registry=${1%/}
+        [ -z "$operand" ] || usage_error "unexpected argument \"$1\""
+        operand=$1
         shift
         ;;
     esac
   done
+  [[ $tag =~ ^[a-zA-Z0-9_][a-zA-Z0-9._-]*$ ]] || usage_error "--tag \"$tag\" may contain only letters, digits, \".\", \"_\" and \"-\""
+  [[ $arch =~ ^(amd64|arm64)?$ ]] || usage_error "--arch must be amd64 or arm64, not \"$arch\""
+}
+
+# Sets $registry from the operand.
+parse_registry() {
+  registry=${operand%/}
   [ -n "$registry" ] || usage_error "specify your registry, such as registry.example.com/platform"
   [[ $registry =~ ^[a-zA-Z0-9.-]+(:[0-9]+)?(/[a-z0-9._-]+)*$ ]] ||
     usage_error "\"$registry\" is not a registry; use a host and an optional lowercase path, such as registry.example.com/platform"
-  [[ $tag =~ ^[a-zA-Z0-9_][a-zA-Z0-9._-]*$ ]] || usage_error "--tag \"$tag\" may contain only letters, digits, \".\", \"_\" and \"-\""
-  [[ $arch =~ ^(amd64|arm64)?$ ]] || usage_error "--arch must be amd64 or arm64, not \"$arch\"; omit it to use both"
 }
