@@ -1,257 +1,89 @@
 /**
- * The built-in kinds that this project reads or writes. Only the fields that the code uses are declared. Parts that users fill
- * in freely, such as Pod specs, allow other fields, so that copying them loses nothing. Times are RFC 3339 strings, as on the
- * wire.
+ * The built-in kinds that this project reads or writes. Their types come from `@kubernetes/client-node`, which is not loaded at
+ * run time. The overrides narrow strings to their possible values, and require the fields that the API server always sets.
  */
+import type * as k8s from "@kubernetes/client-node";
 import type { Condition, KubeObject, OwnerReference } from "#api/meta.ts";
 import type { ResourceType } from "#kube/resource.ts";
+
+/** A model as JSON. The library's client converts times to `Date` and renames `from`, but this project's client does not. */
+type Wire<T> = T extends Date
+  ? string
+  : T extends readonly (infer Item)[]
+    ? Wire<Item>[]
+    : T extends object
+      ? { [Key in keyof T as Key extends "_from" ? "from" : Key]: Wire<T[Key]> }
+      : T;
+type Model<T, Overrides> = Omit<Wire<T>, keyof Overrides> & Overrides;
+type Kind<T, Overrides = unknown> = Model<T, KubeObject & Overrides>;
 
 /** Fields that are passed through without being read. */
 export interface Open {
   [field: string]: unknown;
 }
 
-export interface EnvVar extends Open {
-  name: string;
-  value?: string;
-  valueFrom?: Open;
-}
-
-export interface VolumeMount extends Open {
-  name: string;
-  mountPath: string;
-  subPath?: string;
-  readOnly?: boolean;
-}
-
-export interface Volume extends Open {
-  name: string;
-  emptyDir?: { medium?: string; sizeLimit?: string };
-  persistentVolumeClaim?: { claimName: string; readOnly?: boolean };
-  secret?: { secretName?: string; optional?: boolean; defaultMode?: number };
-  configMap?: { name?: string; optional?: boolean; defaultMode?: number };
-}
-
-export interface Container extends Open {
-  name: string;
-  image?: string;
-  command?: string[];
-  args?: string[];
-  workingDir?: string;
-  env?: EnvVar[];
-  volumeMounts?: VolumeMount[];
-  resources?: { requests?: Record<string, string>; limits?: Record<string, string> };
-  /** `Always` on an init container makes it a native sidecar. */
-  restartPolicy?: string;
-}
-
-export interface PodSpec extends Open {
-  containers: Container[];
-  initContainers?: Container[];
-  volumes?: Volume[];
-  nodeName?: string;
-  serviceAccountName?: string;
-  automountServiceAccountToken?: boolean;
-  terminationGracePeriodSeconds?: number;
-  restartPolicy?: "Always" | "OnFailure" | "Never";
-  securityContext?: Open;
-  nodeSelector?: Record<string, string>;
-  tolerations?: Open[];
-  affinity?: Open;
-}
-
-export interface ContainerState {
-  waiting?: { reason?: string; message?: string };
-  running?: { startedAt?: string };
-  terminated?: { exitCode: number; signal?: number; reason?: string; message?: string; finishedAt?: string };
-}
-
-export interface ContainerStatus {
-  name: string;
-  ready: boolean;
-  restartCount: number;
-  started?: boolean;
-  image?: string;
-  state?: ContainerState;
-  /** The state of the container's previous instance. */
-  lastState?: ContainerState;
-}
-
-/** A Pod condition, whose times and messages may be absent. */
-export interface PodCondition {
-  type: string;
-  status: "True" | "False" | "Unknown";
-  reason?: string;
-  message?: string;
-  lastTransitionTime?: string | null;
-}
-
-export interface PodStatus {
-  phase?: "Pending" | "Running" | "Succeeded" | "Failed" | "Unknown";
-  reason?: string;
-  message?: string;
-  podIP?: string;
-  hostIP?: string;
-  startTime?: string;
-  conditions?: PodCondition[];
-  containerStatuses?: ContainerStatus[];
-  initContainerStatuses?: ContainerStatus[];
-}
-
-export interface Pod extends KubeObject {
-  spec: PodSpec;
-  status?: PodStatus;
-}
-
-/** The metadata that a template gives to the objects created from it. The creator chooses the name. */
-export interface TemplateMeta {
-  labels?: Record<string, string>;
-  annotations?: Record<string, string>;
-  finalizers?: string[];
-}
+export type EnvVar = Wire<k8s.V1EnvVar>;
+export type VolumeMount = Wire<k8s.V1VolumeMount>;
+export type Volume = Wire<k8s.V1Volume>;
+export type Container = Wire<k8s.V1Container>;
+export type PodSpec = Wire<k8s.V1PodSpec>;
+export type ContainerState = Wire<k8s.V1ContainerState>;
+/** The containers of a local cluster have no image. */
+export type ContainerStatus = Model<k8s.V1ContainerStatus, { image?: string; imageID?: string }>;
+export type PodCondition = Model<
+  k8s.V1PodCondition,
+  { status: Condition["status"]; lastTransitionTime?: string | null }
+>;
+export type PodStatus = Model<
+  k8s.V1PodStatus,
+  {
+    phase?: "Pending" | "Running" | "Succeeded" | "Failed" | "Unknown";
+    conditions?: PodCondition[];
+    containerStatuses?: ContainerStatus[];
+    initContainerStatuses?: ContainerStatus[];
+  }
+>;
+export type Pod = Kind<k8s.V1Pod, { spec: PodSpec; status?: PodStatus }>;
 
 export interface PodTemplateSpec {
-  metadata?: TemplateMeta;
+  metadata?: Pick<k8s.V1ObjectMeta, "labels" | "annotations" | "finalizers">;
   spec: PodSpec;
 }
 
-export interface LabelSelectorRequirement {
-  key: string;
-  operator: "In" | "NotIn" | "Exists" | "DoesNotExist";
-  values?: string[];
-}
-
-/** metav1.LabelSelector. */
-export interface LabelSelector {
-  matchLabels?: Record<string, string>;
-  matchExpressions?: LabelSelectorRequirement[];
-}
-
-export interface ReplicaSet extends KubeObject {
-  spec: { replicas?: number; minReadySeconds?: number; selector: LabelSelector; template: PodTemplateSpec };
-  status?: {
-    replicas: number;
-    readyReplicas?: number;
-    availableReplicas?: number;
-    fullyLabeledReplicas?: number;
-    observedGeneration?: number;
-    conditions?: PodCondition[];
-  };
-}
-
-export interface Namespace extends KubeObject {
-  spec?: { finalizers?: string[] };
-  status?: { phase?: "Active" | "Terminating"; conditions?: PodCondition[] };
-}
-
-export interface Secret extends KubeObject {
-  /** Values in base64. */
-  data?: Record<string, string>;
-  /** Write-only. The API server converts it to `data`. */
-  stringData?: Record<string, string>;
-  type?: string;
-  immutable?: boolean;
-}
-
-export interface ConfigMap extends KubeObject {
-  data?: Record<string, string>;
-  /** Values in base64. */
-  binaryData?: Record<string, string>;
-  immutable?: boolean;
-}
-
-export interface ObjectReference {
-  apiVersion?: string;
-  kind?: string;
-  name?: string;
-  namespace?: string;
-  uid?: string;
-  resourceVersion?: string;
-  fieldPath?: string;
-}
-
-/** events.k8s.io/v1 Event. `eventTime` and `lastObservedTime` have microseconds. */
-export interface Event extends KubeObject {
-  eventTime: string;
-  reportingController?: string;
-  reportingInstance?: string;
-  action?: string;
-  reason?: string;
-  regarding?: ObjectReference;
-  related?: ObjectReference;
-  note?: string;
-  type?: "Normal" | "Warning";
-  series?: { count: number; lastObservedTime: string };
-}
-
-/** coordination.k8s.io/v1 Lease. `acquireTime` and `renewTime` have microseconds. */
-export interface Lease extends KubeObject {
-  spec?: {
-    holderIdentity?: string | null;
-    leaseDurationSeconds?: number | null;
-    acquireTime?: string | null;
-    renewTime?: string | null;
-    leaseTransitions?: number | null;
-  };
-}
-
-export interface ServiceAccount extends KubeObject {
-  automountServiceAccountToken?: boolean;
-  imagePullSecrets?: { name: string }[];
-}
-
-export interface PersistentVolumeClaim extends KubeObject {
-  spec: {
-    accessModes?: string[];
-    storageClassName?: string;
-    volumeName?: string;
-    resources?: { requests?: Record<string, string> };
-  };
-  status?: { phase?: "Pending" | "Bound" | "Lost"; capacity?: Record<string, string> };
-}
-
-export interface ControllerRevision extends KubeObject {
-  data?: Open;
-  revision: number;
-}
-
-export interface RoleBinding extends KubeObject {
-  roleRef: { apiGroup: string; kind: "Role" | "ClusterRole"; name: string };
-  subjects?: { kind: "ServiceAccount" | "User" | "Group"; apiGroup?: string; name: string; namespace?: string }[];
-}
-
-export interface Service extends KubeObject {
-  spec: {
-    selector?: Record<string, string>;
-    clusterIP?: string;
-    type?: string;
-    publishNotReadyAddresses?: boolean;
-    ports?: { name?: string; port: number; targetPort?: number | string; protocol?: string }[];
-  };
-}
-
-export interface NetworkPolicyPeer {
-  podSelector?: LabelSelector;
-  namespaceSelector?: LabelSelector;
-  ipBlock?: { cidr: string; except?: string[] };
-}
-
-export interface NetworkPolicy extends KubeObject {
-  spec: {
-    podSelector: LabelSelector;
-    policyTypes?: ("Ingress" | "Egress")[];
-    ingress?: { from?: NetworkPolicyPeer[]; ports?: Open[] }[];
-    egress?: { to?: NetworkPolicyPeer[]; ports?: Open[] }[];
-  };
-}
-
-export interface PodDisruptionBudget extends KubeObject {
-  spec: { selector: LabelSelector; maxUnavailable?: number | string };
-}
-
-export interface Node extends KubeObject {
-  spec?: { unschedulable?: boolean; taints?: { key: string; effect: string }[] };
-}
+export type LabelSelectorRequirement = Model<
+  k8s.V1LabelSelectorRequirement,
+  { operator: "In" | "NotIn" | "Exists" | "DoesNotExist" }
+>;
+export type LabelSelector = Model<k8s.V1LabelSelector, { matchExpressions?: LabelSelectorRequirement[] }>;
+export type ReplicaSet = Kind<
+  k8s.V1ReplicaSet,
+  {
+    spec: Model<k8s.V1ReplicaSetSpec, { selector: LabelSelector; template: PodTemplateSpec }>;
+    status?: Model<k8s.V1ReplicaSetStatus, { conditions?: PodCondition[] }>;
+  }
+>;
+export type Namespace = Kind<k8s.V1Namespace>;
+export type Secret = Kind<k8s.V1Secret>;
+export type ConfigMap = Kind<k8s.V1ConfigMap>;
+export type ObjectReference = Wire<k8s.V1ObjectReference>;
+export type Event = Kind<k8s.EventsV1Event, { type?: "Normal" | "Warning" }>;
+type LeaseSpec = Wire<k8s.V1LeaseSpec>;
+export type Lease = Kind<k8s.V1Lease, { spec?: { [Key in keyof LeaseSpec]: LeaseSpec[Key] | null } }>;
+export type ServiceAccount = Kind<k8s.V1ServiceAccount>;
+export type PersistentVolumeClaim = Kind<k8s.V1PersistentVolumeClaim, { spec: Wire<k8s.V1PersistentVolumeClaimSpec> }>;
+export type ControllerRevision = Kind<k8s.V1ControllerRevision, { data?: Open; revision: number }>;
+export type RoleBinding = Kind<k8s.V1RoleBinding>;
+export type Service = Kind<k8s.V1Service, { spec: Wire<k8s.V1ServiceSpec> }>;
+export type NetworkPolicyPeer = Wire<k8s.V1NetworkPolicyPeer>;
+export type NetworkPolicy = Kind<
+  k8s.V1NetworkPolicy,
+  { spec: Model<k8s.V1NetworkPolicySpec, { podSelector: LabelSelector }> }
+>;
+export type PodDisruptionBudget = Kind<
+  k8s.V1PodDisruptionBudget,
+  { spec: Model<k8s.V1PodDisruptionBudgetSpec, { selector: LabelSelector }> }
+>;
+export type Node = Kind<k8s.V1Node>;
 
 function kind<T extends KubeObject>(
   group: string,

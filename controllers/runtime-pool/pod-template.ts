@@ -110,7 +110,7 @@ const hardened = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
   capabilities: { drop: ["ALL"] },
-} as const;
+};
 
 const mount = (name: string, mountPath: string, readOnly?: true): VolumeMount => ({
   name,
@@ -180,7 +180,7 @@ const unprivileged = (container: Container): Container => ({
   securityContext: {
     allowPrivilegeEscalation: false,
     capabilities: { drop: ["ALL"] },
-    ...(container.securityContext as object | undefined),
+    ...container.securityContext,
   },
 });
 

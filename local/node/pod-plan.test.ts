@@ -70,7 +70,7 @@ const failures: Record<string, { change: (pod: Pod) => void; want: PlanFailure["
   },
   "a volume that needs a real node is rejected": {
     change: (made) => {
-      made.spec.volumes = [{ name: "disk", nfs: { server: "x" } }];
+      made.spec.volumes = [{ name: "disk", nfs: { server: "x", path: "/" } }];
     },
     want: "UnsupportedVolume",
     expectedMessage: "does not support nfs",
