@@ -4,6 +4,7 @@ import { dirname, resolve } from "node:path";
 import { parse } from "yaml";
 import type { Credentials, HttpTransportOptions } from "#kube/http-transport.ts";
 import { authProvider } from "#kube/kubeconfig/auth-provider.ts";
+import { clientNodeCredentials, type KubeConfigLike } from "#kube/kubeconfig/client-node.ts";
 import { type ExecCredential, execPlugin } from "#kube/kubeconfig/exec-plugin.ts";
 import { impersonationHeaders } from "#kube/kubeconfig/impersonation.ts";
 import { type Entry, type Fields, type Kubeconfig, mergeKubeconfigs, text } from "#kube/kubeconfig/merge.ts";
@@ -26,6 +27,8 @@ export interface KubeconfigChoice {
   readonly file?: string | readonly string[] | undefined;
   /** The context to use. Defaults to the current context. */
   readonly context?: string | undefined;
+  /** The user to impersonate, like `kubectl --as`. */
+  readonly as?: string | undefined;
   readonly contents?: KubeconfigContents | undefined;
 }
 
@@ -48,8 +51,44 @@ export function loadClusterAccess(
   choice: KubeconfigChoice = {},
   env: Readonly<Record<string, string | undefined>> = process.env,
 ): ClusterAccess {
-  return clusterAccess(readKubeconfig(filesOf(choice, env), choice.contents), choice.context, env);
+  return clusterAccess(readKubeconfig(filesOf(choice, env), choice.contents), choice, env);
 }
+
+/**
+ * Returns the access that a `KubeConfig` of `@kubernetes/client-node` describes. Like that library, it ignores the proxy variables.
+ *
+ * @throws Error if the context or its cluster is missing
+ */
+export function clientNodeAccess(original: KubeConfigLike, contextName: string | undefined): ClusterAccess {
+  if (typeof original?.applyToHTTPSOptions !== "function") {
+    throw new Error("kubeconfig must be a path, or a KubeConfig from @kubernetes/client-node");
+  }
+  // Without a copy, switching the original's context would send another cluster's credentials to this server.
+  const config: KubeConfigLike = Object.assign(Object.create(original), original);
+  const name = contextName ?? config.getCurrentContext();
+  const context = config.getContexts().find((one) => one.name === name);
+  if (context === undefined) {
+    const names =
+      config
+        .getContexts()
+        .map((one) => one.name)
+        .join(", ") || "none";
+    throw new Error(
+      `the KubeConfig has no ${name ? `context ${name}` : "current context"}; available contexts: ${names}`,
+    );
+  }
+  config.setCurrentContext(name);
+  const { server = "", proxyUrl } = config.getCurrentCluster() ?? {};
+  if (!isHttpUrl(server)) throw new Error(`the KubeConfig context ${name} has no cluster with an http or https URL`);
+  return {
+    server,
+    namespace: context.namespace?.trim() || "default",
+    proxy: proxyFor(server, text(proxyUrl), {}),
+    credentials: () => clientNodeCredentials(config),
+  };
+}
+
+const isHttpUrl = (server: string): boolean => URL.canParse(server) && /^https?:/.test(server);
 
 const filesOf = ({ file }: KubeconfigChoice, env: Readonly<Record<string, string | undefined>>): readonly string[] => {
   if (typeof file === "string") return [file];
@@ -81,7 +120,7 @@ function readYaml(file: string, given: Buffer | undefined): unknown {
 
 function clusterAccess(
   config: Kubeconfig,
-  wanted: string | undefined,
+  { context: wanted, as }: KubeconfigChoice,
   env: Readonly<Record<string, string | undefined>>,
 ): ClusterAccess {
   const name = wanted ?? config.currentContext;
@@ -98,7 +137,7 @@ function clusterAccess(
         "set one with kubectl config use-context, or pass --context",
     );
   }
-  if (!URL.canParse(server) || !/^https?:/.test(server)) {
+  if (!isHttpUrl(server)) {
     throw new Error(`the server in the kubeconfig ${cluster.file} is not an http or https URL: ${server}`);
   }
   const userName = text(context?.user);
@@ -110,7 +149,10 @@ function clusterAccess(
     server,
     namespace: text(context?.namespace) ?? "default",
     proxy: proxyFor(server, text(cluster.fields["proxy-url"]), env),
-    credentials: credentialsOf(cluster, user ?? { file: cluster.file, fields: {} }),
+    credentials: credentialsOf(cluster, {
+      file: (user ?? cluster).file,
+      fields: { ...user?.fields, ...(as && { as }) },
+    }),
   };
 }
 

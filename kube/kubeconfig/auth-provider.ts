@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
-import type { RequestOptions } from "node:https";
 import { dirname, resolve } from "node:path";
 import { isObject } from "#util/json.ts";
+import { clientNodeCredentials, type KubeConfigLike } from "./client-node.ts";
 import { type Entry, text } from "./merge.ts";
 
 /**
@@ -16,30 +16,20 @@ export function authProvider(user: Entry): (renew: boolean) => Promise<string | 
   if (tokenFile !== undefined) {
     return async () => `Bearer ${(await readFile(resolve(dirname(user.file), tokenFile), "utf8")).trim()}`;
   }
-  let made: Promise<{ authorization: () => Promise<string | undefined> }> | undefined;
+  let loaded: Promise<KubeConfigLike> | undefined;
   return async (renew) => {
     // The authenticators cache their credentials, so only new instances fetch them again before they expire.
-    if (made === undefined || renew) made = make(provider);
-    return (await made).authorization();
+    if (loaded === undefined || renew) loaded = loadProvider(provider);
+    return text((await clientNodeCredentials(await loaded)).headers.authorization);
   };
 }
 
-async function make(authProvider: unknown) {
+async function loadProvider(authProvider: unknown): Promise<KubeConfigLike> {
   const { KubeConfig } = await import("@kubernetes/client-node");
   const config = new KubeConfig();
-  config.loadFromOptions({
-    clusters: [{ name: "c", server: "https://localhost" }],
-    users: [{ name: "u", authProvider }],
-    contexts: [{ name: "x", cluster: "c", user: "u" }],
-    currentContext: "x",
-  });
-  return {
-    async authorization() {
-      const options: RequestOptions = {};
-      await config.applyToHTTPSOptions(options);
-      const headers = Object.entries(options.headers ?? {});
-      const value = headers.find(([name]) => name.toLowerCase() === "authorization")?.[1];
-      return value === undefined ? undefined : String(value).trim();
-    },
-  };
+  config.loadFromClusterAndUser(
+    { name: "c", server: "https://localhost", skipTLSVerify: false },
+    { name: "u", authProvider },
+  );
+  return config;
 }

@@ -12,6 +12,7 @@ import { RoughServer } from "#kube/testing/rough-server.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { runComponent, untilAborted, type Work } from "./component.ts";
+import type { ComponentFlags } from "./flags.ts";
 import { single } from "./metrics.ts";
 
 const lease = { namespace: "platform", name: "kruntimes-scheduler" };
@@ -139,4 +140,36 @@ test("without leader election, starts immediately and takes no Lease", async () 
   expect(text).toMatch(/\nprocess_resident_memory_bytes [0-9]+\n/);
   one.stop();
   await until(clock, "it ended", () => one.state.ended === true);
+});
+
+/** Runs a component outside a Pod. Its work is a single request. */
+const runWith = (flags: Pick<ComponentFlags, "kubeconfig" | "as">, env = {}) =>
+  runComponent({
+    name: "scheduler",
+    flags: { port: 0, leaderElect: false, namespace: "platform", logLevel: "info", ...flags },
+    env,
+    clock: new VirtualClock(),
+    random: seededRandom(1),
+    logger: silentLogger,
+    shutdown: new AbortController().signal,
+    work: async ({ client }) => void (await client.of(configMaps).list({})),
+  });
+
+test("outside a Pod, a component uses --kubeconfig and --as, but not KUBECONFIG", async () => {
+  const kubeconfig = join(directory, "kubeconfig");
+  await expect(runWith({ kubeconfig })).rejects.toThrow(
+    `kruntimes scheduler: the kubeconfig ${kubeconfig} cannot be read`,
+  );
+  const content = {
+    clusters: [{ name: "c", cluster: { server: server.url } }],
+    users: [{ name: "u", user: { token: "admin" } }],
+    contexts: [{ name: "x", context: { cluster: "c", user: "u" } }],
+    "current-context": "x",
+  };
+  await writeFile(kubeconfig, JSON.stringify(content));
+  await expect(runWith({}, { KUBECONFIG: kubeconfig })).rejects.toThrow("outside a cluster, pass --kubeconfig");
+  await runWith({ kubeconfig, as: "scheduler" });
+  expect(server.received.map(({ incoming }) => incoming.headers)).toMatchObject([
+    { authorization: "Bearer admin", "impersonate-user": "scheduler" },
+  ]);
 });

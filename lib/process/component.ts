@@ -4,8 +4,9 @@ import { httpTransport } from "#kube/http-transport.ts";
 import { createLeaseElection } from "#kube/lease.ts";
 import type { BasePorts, Recorder } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { apiAccess } from "./api-access.ts";
-import type { ComponentFlags } from "./flags.ts";
+import { type ComponentFlags, UsageError } from "./flags.ts";
 import { serveHttp } from "./http-server.ts";
 import { type Shown, single } from "./metrics.ts";
 import { probeRoutes } from "./probes.ts";
@@ -50,7 +51,8 @@ type State = "standby" | "starting" | "working" | "over";
  */
 export async function runComponent(options: ComponentOptions): Promise<boolean> {
   const { name, flags, clock, random, logger, shutdown } = options;
-  const transport = httpTransport({ ...apiAccess(options.env), clock, random, logger, userAgent: `kruntimes-${name}` });
+  const access = await componentAccess(options);
+  const transport = httpTransport({ ...access, clock, random, logger, userAgent: `kruntimes-${name}` });
   const client = createClient(transport);
   const identity = `${options.env.POD_NAME ?? "local"}_${random.uuid()}`;
   let state: State = "standby";
@@ -120,6 +122,19 @@ export async function runComponent(options: ComponentOptions): Promise<boolean> 
   } finally {
     await probes.close();
     await transport.close();
+  }
+}
+
+/** `$KUBECONFIG` is ignored on purpose, so that a component never starts working on a cluster by accident. */
+async function componentAccess({ name, flags, env }: ComponentOptions): Promise<ReturnType<typeof apiAccess>> {
+  try {
+    if (flags.kubeconfig === undefined) return apiAccess(env);
+    // Loaded lazily, because a component in a Pod does not need it.
+    const { loadClusterAccess } = await import("#kube/kubeconfig.ts");
+    return loadClusterAccess({ file: flags.kubeconfig, as: flags.as }, env);
+  } catch (error) {
+    const advice = flags.kubeconfig === undefined ? "; outside a cluster, pass --kubeconfig" : "";
+    throw new UsageError(name, errorMessage(error) + advice);
   }
 }
 

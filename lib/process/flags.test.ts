@@ -38,6 +38,7 @@ test.each([
     ["--namespace=x", "--log-level=loud"],
     "--log-level=loud is invalid; use one of debug, info, warn, error",
   ],
+  ["impersonation in a Pod", ["--as=someone"], "--as requires --kubeconfig"],
   ["no namespace", [], "--namespace (or the variable POD_NAMESPACE) is required"],
 ])("rejects %s and names it", (_, args, message) => {
   expect(() => parse(args)).toThrow(message);

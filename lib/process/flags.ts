@@ -20,6 +20,10 @@ export interface ComponentFlags {
   /** The component's namespace, which holds its Lease. */
   readonly namespace: string;
   readonly logLevel: "debug" | "info" | "warn" | "error";
+  /** The path of a kubeconfig, for a component that runs outside the cluster. */
+  readonly kubeconfig?: string;
+  /** The user to impersonate. Admission policies accept status writes only from the component's ServiceAccount. */
+  readonly as?: string;
 }
 
 const logLevels = ["debug", "info", "warn", "error"] as const;
@@ -42,7 +46,7 @@ export function parseStrings<const N extends string>(
   }
 }
 
-export const componentFlagNames = ["port", "leader-elect", "namespace", "log-level"] as const;
+export const componentFlagNames = ["port", "leader-elect", "namespace", "log-level", "kubeconfig", "as"] as const;
 
 /** Extracts the common flags. The namespace defaults to the Pod's namespace. */
 export function componentFlags(
@@ -50,7 +54,11 @@ export function componentFlags(
   values: Partial<Record<(typeof componentFlagNames)[number], string>>,
   env: Readonly<Record<string, string | undefined>>,
 ): ComponentFlags {
+  const { kubeconfig, as } = values;
+  if (as && !kubeconfig) throw new UsageError(component, "--as requires --kubeconfig");
   return {
+    ...(kubeconfig && { kubeconfig }),
+    ...(as && { as }),
     port: portFlag(component, "port", values.port ?? "8080"),
     leaderElect: booleanFlag(component, "leader-elect", values["leader-elect"] ?? "true"),
     namespace: neededFlag(

@@ -36,6 +36,7 @@ export type { OperationInfo, SessionFailure, SessionFile, TerminalSize } from "#
 export type { FileEvent, FolderResult, SkippedEntry } from "#api/sessions/files.ts";
 export type { ProcessInfo, SignalName } from "#api/sessions/processes.ts";
 export type { Snapshot } from "#api/sessions/snapshots.ts";
+export type { KubeConfigLike } from "#kube/kubeconfig/client-node.ts";
 export type { ResourceClient, ResourceType } from "#kube/resource.ts";
 export { isAlreadyExists, isConflict, isForbidden, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 export { DeletedError } from "#kube/watch-object.ts";

@@ -4,8 +4,10 @@ import { delimiter, join } from "node:path";
 import { tokenDirectory } from "#api/pod-layout.ts";
 import { createUserClient } from "#kube/client.ts";
 import { type Credentials, httpTransport } from "#kube/http-transport.ts";
+import type { KubeConfigLike } from "#kube/kubeconfig/client-node.ts";
 import {
   type ClusterAccess,
+  clientNodeAccess,
   type KubeconfigContents,
   loadClusterAccess,
   NoYamlError,
@@ -22,8 +24,11 @@ import { errorMessage } from "#util/error-message.ts";
 
 /** Selects a cluster. */
 export interface ClusterChoice {
-  /** The path of a kubeconfig. Default: the files in `$KUBECONFIG`, then `~/.kube/config`, then the Pod's service account. */
-  readonly kubeconfig?: string | undefined;
+  /**
+   * The path of a kubeconfig, or a loaded `KubeConfig` from `@kubernetes/client-node`. Default: the files in `$KUBECONFIG`, then
+   * `~/.kube/config`, then the Pod's service account.
+   */
+  readonly kubeconfig?: string | KubeConfigLike | undefined;
   /** The kubeconfig context to use. Default: the current context. */
   readonly context?: string | undefined;
 }
@@ -115,6 +120,7 @@ export function openConnection(choice: ClusterChoice, search: ClusterSearchConte
 }
 
 function accessOf({ kubeconfig, context }: ClusterChoice, search: ClusterSearchContext): ClusterAccess {
+  if (typeof kubeconfig === "object") return accessOfObject(kubeconfig, context);
   const files = kubeconfigFiles(kubeconfig, search);
   if (files.length === 0) return accessInPod({ context }, search);
   try {
@@ -133,6 +139,15 @@ function accessOf({ kubeconfig, context }: ClusterChoice, search: ClusterSearchC
     throw new NoClusterError(message, "Run `kubectl config get-contexts` to list the available contexts.", {
       cause: error,
     });
+  }
+}
+
+function accessOfObject(config: KubeConfigLike, context: string | undefined): ClusterAccess {
+  try {
+    return clientNodeAccess(config, context);
+  } catch (cause) {
+    const advice = "Load the KubeConfig first, for example with loadFromDefault(), and select one of its contexts.";
+    throw new NoClusterError(errorMessage(cause), advice, { cause });
   }
 }
 
