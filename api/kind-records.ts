@@ -255,7 +255,8 @@ const sessionSnapshot = defineKind({
 
 const workflow = defineKind({
   resource: resources.workflows,
-  shortNames: ["wf"],
+  // If Argo Workflows is installed, kubectl resolves `workflows` and `wf` to its objects.
+  shortNames: ["kwf", "wf"],
   description: "A Workflow is a template of jobs that WorkflowRuns execute.",
   columns: [
     text("Valid", condition("Valid"), "Whether the Workflow is valid."),

@@ -150,7 +150,7 @@ export async function nameAdvice(
     const shown = names.slice(0, 5).join(", ");
     return `The namespace has ${shown}${names.length > 5 ? " and others" : ""}. Use -n to select another namespace.`;
   } catch {
-    return `To list them, run \`kubectl get ${plural} -n ${namespace}\`.`;
+    return `To list them, run \`kubectl get ${[plural, resource.group].filter(Boolean).join(".")} -n ${namespace}\`.`;
   }
 }
 

@@ -77,7 +77,7 @@ function WorkflowDetails({ workflow: { metadata, spec, status } }: { readonly wo
         charts={[]}
         commands={[
           `krt workflow run ${name} -n ${namespace} --follow`,
-          `kubectl get workflow ${name} -n ${namespace} -o yaml`,
+          `kubectl get workflows.kruntimes.io ${name} -n ${namespace} -o yaml`,
         ]}
       />
     </>
