@@ -12,6 +12,12 @@ test.each([
   ["push-images.sh localhost --tag a,b", '--tag "a,b" may contain only'],
   ["push-images.sh localhost --image ruby", 'unknown image "ruby"'],
   ["push-images.sh localhost --builder make", "--builder must be docker or buildah"],
+  ["load-images.sh", "specify kind, minikube, k3d, docker-desktop or archive"],
+  ["load-images.sh kind --tag latest", "Kubernetes always pulls that tag"],
+  ["load-images.sh kind --output images", "--output does not apply to kind"],
+  ["load-images.sh archive", "archive requires --output"],
+  ["load-images.sh archive --cluster dev", "--cluster does not apply to archive"],
+  ["load-images.sh docker-desktop --builder buildah", "docker-desktop requires --builder docker"],
 ])("%s is rejected", (command, message) => {
   const [script, ...args] = command.split(" ");
   const env = { ...process.env, KUBECONFIG: "/dev/null" };

@@ -5,7 +5,9 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 
-const [step] = parse(readFileSync(join(import.meta.dirname, "statecharts-comment.yml"), "utf8")).jobs.comment.steps;
+const [step] = parse(
+  readFileSync(join(import.meta.dirname, "../../../.github/workflows/statecharts-comment.yml"), "utf8"),
+).jobs.comment.steps;
 const marker: string = step.env.MARKER;
 
 /** Replaces the GitHub CLI. It answers reads from files, and records writes. */

@@ -117,7 +117,7 @@ test("every task page is tested here or on Kubernetes", async () => {
     "github-workflow",
     "schedule-workflow",
   ];
-  const onKubernetes = ["install", "own-image", "s3-artifacts"];
+  const onKubernetes = ["install", "kind", "own-image", "s3-artifacts"];
   const pages = await readdir(join(root, "docs/tasks"));
   const onBoth = ["process-files", "batch-workflow"];
   expect(pages.sort()).toEqual([...here, ...onKubernetes, ...onBoth].map((name) => `${name}.md`).sort());

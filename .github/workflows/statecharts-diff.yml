@@ -1,4 +1,4 @@
-# Computes the statechart diff of a pull request. To use it, copy this file and statecharts-comment.yml to .github/workflows/.
+# Computes the statechart diff of a pull request.
 #
 # This workflow runs the code of the pull request, so it has no secrets and cannot write to the repository.
 # Do not change the trigger to pull_request_target, which would give that code the repository's credentials.
