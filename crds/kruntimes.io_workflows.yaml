@@ -15,6 +15,7 @@ spec:
     plural: workflows
     singular: workflow
     shortNames:
+      - kwf
       - wf
     categories:
       - kruntimes

@@ -17,6 +17,7 @@ spec:
     plural: workflows
     singular: workflow
     shortNames:
+      - kwf
       - wf
     categories:
       - kruntimes
