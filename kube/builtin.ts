@@ -27,7 +27,6 @@ export type VolumeMount = Wire<k8s.V1VolumeMount>;
 export type Volume = Wire<k8s.V1Volume>;
 export type Container = Wire<k8s.V1Container>;
 export type PodSpec = Wire<k8s.V1PodSpec>;
-export type ContainerState = Wire<k8s.V1ContainerState>;
 /** The containers of a local cluster have no image. */
 export type ContainerStatus = Model<k8s.V1ContainerStatus, { image?: string; imageID?: string }>;
 export type PodCondition = Model<
@@ -50,11 +49,11 @@ export interface PodTemplateSpec {
   spec: PodSpec;
 }
 
-export type LabelSelectorRequirement = Model<
+type LabelSelectorRequirement = Model<
   k8s.V1LabelSelectorRequirement,
   { operator: "In" | "NotIn" | "Exists" | "DoesNotExist" }
 >;
-export type LabelSelector = Model<k8s.V1LabelSelector, { matchExpressions?: LabelSelectorRequirement[] }>;
+type LabelSelector = Model<k8s.V1LabelSelector, { matchExpressions?: LabelSelectorRequirement[] }>;
 export type ReplicaSet = Kind<
   k8s.V1ReplicaSet,
   {
@@ -65,7 +64,6 @@ export type ReplicaSet = Kind<
 export type Namespace = Kind<k8s.V1Namespace>;
 export type Secret = Kind<k8s.V1Secret>;
 export type ConfigMap = Kind<k8s.V1ConfigMap>;
-export type ObjectReference = Wire<k8s.V1ObjectReference>;
 export type Event = Kind<k8s.EventsV1Event, { type?: "Normal" | "Warning" }>;
 type LeaseSpec = Wire<k8s.V1LeaseSpec>;
 export type Lease = Kind<k8s.V1Lease, { spec?: { [Key in keyof LeaseSpec]: LeaseSpec[Key] | null } }>;
@@ -74,7 +72,6 @@ export type PersistentVolumeClaim = Kind<k8s.V1PersistentVolumeClaim, { spec: Wi
 export type ControllerRevision = Kind<k8s.V1ControllerRevision, { data?: Open; revision: number }>;
 export type RoleBinding = Kind<k8s.V1RoleBinding>;
 export type Service = Kind<k8s.V1Service, { spec: Wire<k8s.V1ServiceSpec> }>;
-export type NetworkPolicyPeer = Wire<k8s.V1NetworkPolicyPeer>;
 export type NetworkPolicy = Kind<
   k8s.V1NetworkPolicy,
   { spec: Model<k8s.V1NetworkPolicySpec, { podSelector: LabelSelector }> }

@@ -41,9 +41,9 @@ const suites: Readonly<Record<string, readonly string[]>> = {
   upgrade: [...long("upgrade"), ...agentProtocol, "{crds,machines,lib/stores,controllers/runtime-pool}/**"],
   install: [
     ...long("install"),
-    "scripts/{install.sh,install/*.sh,push-images.sh,bundle.ts,build/**}",
+    "scripts/{install.sh,install/*.sh,push-*.sh,load-images.sh,bundle.ts,build/**}",
     ".dockerignore",
-    "docs/{operations/installation,tasks/install}.md",
+    "docs/{operations/installation,tasks/install,tasks/kind,development/run-from-checkout}.md",
   ],
   "ci-image": [...long("ci-image"), "workflows/github/{builtin,runner}/**", "test/cluster/manifests/toolchains.yml"],
   lifecycle: long("lifecycle"),

@@ -3,6 +3,8 @@
 #
 #   install-cluster.sh prepare  removes kruntimes and its CRDs, adds two nodes, NetworkPolicy enforcement, a default StorageClass
 #                               with ReadWriteOnce volumes and an empty registry, and prints shell commands that set the environment
+#   install-cluster.sh prepare-single-node
+#                               does the same without the nodes, the enforcement and the registry
 #   install-cluster.sh restore  removes all of that, and everything that was installed in the meantime
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -72,12 +74,8 @@ EOF
   done
 }
 
-prepare() {
-  local name
-  "$here/../../scripts/setup.sh" --check docker-registry
+prepare_single_node() {
   "$here/build.sh" versitygw
-  [ -x "$helm4/bin/helm" ] ||
-    micromamba create --quiet --yes --prefix "$helm4" --override-channels --channel conda-forge "kubernetes-helm=$helm4_version"
   has_image "$debian" || "$here/build-images.sh"
   restore
   mkdir -p "$directory"
@@ -85,11 +83,19 @@ prepare() {
   printf 'FROM %s\nCOPY versitygw /usr/local/bin/\n' "$debian" >"$directory/versitygw.Dockerfile"
   build_image "$versitygw" "$directory/versitygw.Dockerfile" "$bin"
   printf '[storage]\ndriver = "overlay"\ngraphroot = "%s"\nrunroot = "%s"\n' "$image_store" "$image_run" >"$directory/storage.conf"
+  create_volumes
+}
+
+prepare() {
+  local name
+  "$here/../../scripts/setup.sh" --check docker-registry
+  [ -x "$helm4/bin/helm" ] ||
+    micromamba create --quiet --yes --prefix "$helm4" --override-channels --channel conda-forge "kubernetes-helm=$helm4_version"
+  prepare_single_node
   echo "{version: 0.1, http: {addr: '$registry'}, storage: {filesystem: {rootdirectory: $directory/registry}}}" >"$directory/registry.yaml"
   "$here/nodes.sh" join
   start_registry
   for name in $extra_nodes; do on_node "$name" start_registry; done
-  create_volumes
 }
 
 print_environment() {
@@ -113,7 +119,7 @@ restore() {
 
 forget_images() {
   local name
-  for name in $(ctr_ images ls -q | grep "^$registry/"); do ctr_ images rm "$name" >/dev/null; done
+  for name in $(ctr_ images ls -q | grep -E "^($registry/|import-|localhost/kruntimes[a-z-]*:[0-9.]+-)"); do ctr_ images rm "$name" >/dev/null; done
 }
 
 ! foreign_cluster || die "install-cluster.sh changes only the cluster of this machine; unset KUBECONFIG"
@@ -121,6 +127,7 @@ hold_cluster
 pid_of apiserver >/dev/null || die "The cluster is not running. Start it with: npm run cluster:up"
 case "$*" in
   prepare) prepare >&2; print_environment ;;
+  prepare-single-node) prepare_single_node >&2; print_environment ;;
   restore) restore >&2 ;;
-  *) die "usage: install-cluster.sh prepare | restore" ;;
+  *) die "usage: install-cluster.sh prepare | prepare-single-node | restore" ;;
 esac

@@ -72,6 +72,16 @@ describe.runIf(ownCluster)("a new cluster", () => {
     expect(await get("pvc", ".items[*].status.accessModes[*]")).toBe("ReadWriteOnce");
   });
 
+  test("the pushed charts use the images of their registry", async () => {
+    const output = await shell.run(`
+      scripts/push-charts.sh "$REGISTRY" --plain-http
+      for chart in kruntimes kruntimes-runtimes; do
+        helm template a "oci://$REGISTRY/charts/$chart" --plain-http --kube-version 1.32.0 | sed "s|$REGISTRY|REGISTRY|"
+      done`);
+    expect(output).toMatch(/--image=REGISTRY\/kruntimes:.*image: REGISTRY\/kruntimes-bash:/s);
+    expect(output).not.toMatch(/image: "?kruntimes\//);
+  });
+
   test("the test workflow leaves no WorkflowRun or workspace behind", async () => {
     expect(await get("workflowruns", ".items[*].metadata.name")).not.toContain("helm-test");
     await expect
