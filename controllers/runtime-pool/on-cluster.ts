@@ -75,7 +75,7 @@ export const agentOnCluster = {
     // A Pod accepts Runs as soon as this probe passes. It runs often, because users are waiting for it.
     readinessProbe: { ...probe("/readyz"), periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 2 },
     livenessProbe: { ...probe("/healthz"), periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 },
-  },
+  } satisfies Partial<Container>,
 } as const;
 
 /**
