@@ -41,5 +41,5 @@ test("a clock that is behind does not cause a negative duration", () => {
 test("the senders of the next events are named", () => {
   const next = outgoingTransitions(run, "Pending");
   expect(next.map(({ to }) => to)).toContain("Scheduled");
-  expect(next.every(({ writers, moves }) => moves && writers.length > 0)).toBe(true);
+  expect(next.every(({ writers, changesState }) => changesState && writers.length > 0)).toBe(true);
 });
