@@ -1,6 +1,6 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import { cleanupLimit } from "./cleanup.ts";
-import { type Contexts, holds, render, type Status, tryEvaluate } from "./expressions.ts";
+import { type Contexts, hasStatusFunction, holds, render, type Status, tryEvaluate } from "./expressions.ts";
 import { joinGroup } from "./groups.ts";
 import {
   canStartWork,
@@ -65,7 +65,8 @@ function* runJob(run: RunState, id: string, job: JobSpec): Task<JobResult> {
     cleanupLimit(run, run.hasTimedOut),
   );
   if (runsNormally && !job.strategy) yield canStartWork(run);
-  if (isCancelled()) return { phase: "Skipped", isInterrupted: runsNormally || run.isTerminated() };
+  const ignoresCondition = run.isTerminated() || !hasStatusFunction(job.if);
+  if (isCancelled()) return { phase: "Skipped", isInterrupted: runsNormally || ignoresCondition };
   if (!run.isStopping() && !runsNormally) return { phase: "Skipped" };
   if (run.isStopping()) run.applied.add(`job: cleans up after ${run.hasTimedOut() ? "the run's timeout" : "a Stop"}`);
   const firstAttempt = (run.attempts.get(id) ?? 0) + 1;

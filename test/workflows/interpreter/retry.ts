@@ -39,7 +39,9 @@ export function applyRetry(
 
   const isWanted = (id: string) => holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
   const isExcluded = (id: string) =>
-    resultOf(id).phase === "Skipped" && !dependenciesOf(workflow, id).map(resultOf).some(isUnfinished) && !isWanted(id);
+    resultOf(id).phase === "Skipped" &&
+    ![id, ...dependenciesOf(workflow, id)].map(resultOf).some(isUnfinished) &&
+    !isWanted(id);
   const candidates = ids.filter((id) => !isExcluded(id));
 
   const changedInputs = Object.keys(inputs).filter((name) => inputs[name] !== old.inputs[name]);
