@@ -176,12 +176,14 @@ export function missingArtifact(
 ): string | undefined {
   for (const id of set.keys()) {
     const job = plan.jobs.get(id);
-    for (const step of job === undefined ? [] : stepsOf(job)) {
+    if (job === undefined) continue;
+    const isOptional = mayStaySkipped(plan, job, jobs, set);
+    for (const step of stepsOf(job)) {
       for (const { job: producer, name: template, isPattern } of step.artifacts) {
         // Computed names and patterns are resolved when the job is ready.
         if (isPattern || template.expressions.length > 0) continue;
         const name = template.text;
-        const why = missingOf(jobs, set.get(producer), producer, name, runUids);
+        const why = missingOf(jobs, set.get(producer), producer, { name, isOptional }, runUids);
         if (why === undefined) continue;
         return `step "${step.name}" of job "${id}" needs artifact "${name}" from job "${producer}", ${why}`;
       }
@@ -190,11 +192,20 @@ export function missingArtifact(
   return undefined;
 }
 
+/** Whether a condition, or a kept dependency that did not pass, can skip a skipped job again. */
+function mayStaySkipped(plan: WorkflowPlan, job: JobPlan, jobs: Jobs, set: ReadonlyMap<string, Rerun>): boolean {
+  if (memberOf(jobs, job.id)?.phase !== "Skipped") return false;
+  return [job.id, ...job.ancestors].some((id) => {
+    const status = memberOf(jobs, id);
+    return set.has(id) ? plan.jobs.get(id)?.if !== undefined : status?.phase === "Skipped" || hasWorkLeft(status);
+  });
+}
+
 function missingOf(
   jobs: Jobs,
   rerun: Rerun | undefined,
   producer: string,
-  name: string,
+  { name, isOptional }: { readonly name: string; readonly isOptional: boolean },
   runUids: ReadonlySet<string> | undefined,
 ): string | undefined {
   if (rerun === "all") return undefined;
@@ -205,7 +216,7 @@ function missingOf(
   });
   const canStillCome = rerun?.some(({ runs }) => runs) === true;
   if (refs.length === 0)
-    return canStillCome ? undefined : "which is not being retried and did not produce that artifact";
+    return canStillCome || isOptional ? undefined : "which is not being retried and did not produce that artifact";
   const isGone = (ref: ArtifactRef) => {
     const [, uid = ""] = /runs\/([^/]+)\/artifacts\//.exec(JSON.stringify(ref.location)) ?? [];
     return runUids?.has(uid) === false;

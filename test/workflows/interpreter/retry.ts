@@ -2,9 +2,9 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Program } from "../generator/program.ts";
 import type { RetrySpec } from "../generator/retry.ts";
-import { hasStatusFunction, holds, tryEvaluate } from "./expressions.ts";
+import { holds, tryEvaluate } from "./expressions.ts";
 import { jobStatus } from "./jobs.ts";
-import { downloadsOf, findDownloads } from "./script.ts";
+import { downloadsOf } from "./script.ts";
 import {
   conclusionOf,
   dependenciesOf,
@@ -96,7 +96,7 @@ export function applyRetry(
       }
     }
   }
-  if (lacksKeptArtifact(next)) return undefined;
+  if (lacksKeptArtifact(old, next)) return undefined;
   if (next.jobs.size > 0) applied.add("Retry: keeps a job");
   if (next.keptInstances.size > 0) applied.add("Retry: keeps an instance");
   return next;
@@ -113,17 +113,20 @@ function isCleanupJob(run: StoredRun, job: JobSpec): boolean {
   });
 }
 
-/** Reports whether a job that would start names an artifact that a kept job cannot provide. */
-function lacksKeptArtifact(run: StoredRun): boolean {
-  const reruns = Object.entries(run.workflow.jobs).filter(([id]) => !run.jobs.has(id));
-  return reruns.some(([, job]) =>
-    downloadsOf(job).some(({ from }) => {
+/** Reports whether a step that is expected to start names an artifact that a kept job has not produced. */
+function lacksKeptArtifact(old: StoredRun, { workflow, jobs: kept }: StoredRun): boolean {
+  const canSkip = (id: string) =>
+    kept.has(id) ? conclusionOf(required(kept.get(id))) !== "success" : workflow.jobs[id]?.if !== undefined;
+  const mayStaySkipped = (id: string) =>
+    old.jobs.get(id)?.phase === "Skipped" && [id, ...dependenciesOf(workflow, id)].some(canSkip);
+  return Object.entries(workflow.jobs)
+    .filter(([id, job]) => !kept.has(id) && !job.batch && !mayStaySkipped(id))
+    .flatMap(([, job]) => downloadsOf(job))
+    .some(({ from }) => {
       const [, id = "", , name] = from.split(".");
-      const producer = run.jobs.get(id);
-      if (!producer || !name || (conclusionOf(producer) !== "success" && !hasStatusFunction(job.if))) return false;
-      return tryEvaluate(() => findDownloads(run, [{ from, path: "" }])) === undefined;
-    }),
-  );
+      const producer = kept.get(id);
+      return producer && name && !(producer.instances ?? [producer]).some(({ artifacts = {} }) => name in artifacts);
+    });
 }
 
 function hasGate(program: Program, { uses = "", steps = [] }: JobSpec): boolean {
