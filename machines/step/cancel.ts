@@ -1,18 +1,21 @@
 /** Decides whether a running step stops with its job or Action. */
-import { type CleanupFacts, isCleaningUp, isPastCleanupDeadline } from "../work/cleanup.ts";
+import { type CleanupFacts, isCleanupAllowed, isPastCleanupDeadline } from "../work/cleanup.ts";
 import { facts, type IfResult } from "../work/start.ts";
 
 /** As on GitHub, `if` is evaluated again for a running step, so a step with `always()` is not cancelled. */
 export type StepCancelFacts = CleanupFacts & Partial<Pick<IfResult, "checksStatus" | "value">>;
 
-export const runsAsCleanup = (event: StepCancelFacts): boolean =>
-  isCleaningUp(event) && event.checksStatus === true && event.value === true;
+const isCleanupStep = (event: StepCancelFacts): boolean =>
+  isCleanupAllowed(event) && event.checksStatus === true && event.value === true;
+
+/** Whether the step ignores CANCEL. */
+export const runsAsCleanup = (event: StepCancelFacts): boolean => isCleanupStep(event) && !isPastCleanupDeadline(event);
 
 export const stepCancelGuards = {
   /** The job or the Action has been stopping for 5 minutes, not counting suspensions. */
   cleanupDeadlinePassed: (_: unknown, event: StepCancelFacts) => isPastCleanupDeadline(event),
   /** `if` is not true or has no status function, the run is terminating, the files are lost, or the stop allows no cleanup. */
-  cannotRunAsCleanup: (_: unknown, event: StepCancelFacts) => !runsAsCleanup(event),
+  cannotRunAsCleanup: (_: unknown, event: StepCancelFacts) => !isCleanupStep(event),
 };
 
 /** The first branch of CANCEL for a running step. */

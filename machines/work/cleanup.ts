@@ -34,9 +34,11 @@ const allowsCleanup = ({ cleanupUsedMs, steps, hasFiles, isTerminating }: Stoppi
   !isTerminating &&
   steps.some((phase) => phase !== "Waiting" && phase !== "Skipped");
 
-/** Whether a parent is stopping, and cleanup steps may run. */
-export const isCleaningUp = ({ stopping = [] }: CleanupFacts): boolean =>
-  stopping.length > 0 && stopping.every(allowsCleanup) && !isPastCleanupDeadline({ stopping });
+/** Whether a parent is stopping, and cleanup steps may run until the deadline. */
+export const isCleanupAllowed = ({ stopping = [] }: CleanupFacts): boolean =>
+  stopping.length > 0 && stopping.every(allowsCleanup);
+
+export const isCleaningUp = (event: CleanupFacts): boolean => isCleanupAllowed(event) && !isPastCleanupDeadline(event);
 
 export type SuspensionEvent =
   /** Whether the run, or a run that called it, is suspended. */
