@@ -12,7 +12,7 @@ import { stored } from "../lib/persist.ts";
 import { notSucceeded } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step/status.ts";
-import { failsRun, isBad } from "../work/derive.ts";
+import { failsRun, isBad, sumOfJobs } from "../work/derive.ts";
 import { failsToStart } from "../work/start.ts";
 
 /** The reasons why a matrix job fails. The job takes its instance's reason if that is more specific than JobFailed. */
@@ -41,8 +41,6 @@ interface Instances {
 
 /** Send CANCEL to the unfinished instances. */
 export type JobMatrixEffect = { type: "cancelInstances"; request: StopRequest };
-
-const isUnfinished = ({ instances }: Instances) => instances.some(([, { phase }]) => !hasEnded(phase));
 
 /** An instance that a Retry has kept is not a trigger. Nor is a superseded instance, because GitHub treats it as cancelled. */
 const failFastTrigger = ({ instances, runAttempt = 1 }: Instances) =>
@@ -92,9 +90,12 @@ export const jobMatrixMachine = setup({
     ...needsGuards,
     /** `fail-fast` is on, an instance failed in this attempt of the run without `continue-on-error`, and another is unfinished. */
     failsFast: (_, event: Instances) =>
-      event.failFast === true && failFastTrigger(event) !== undefined && isUnfinished(event),
+      event.failFast === true &&
+      failFastTrigger(event) !== undefined &&
+      event.instances.some(([, { phase }]) => !hasEnded(phase)),
     /** At least one instance has not finished. */
-    anInstanceIsUnfinished: (_, event: Instances) => isUnfinished(event),
+    anInstanceIsUnfinished: (_, { instances }: Instances) =>
+      sumOfJobs(instances.map(([, status]) => status)) === "Open",
     /** The workflow is stopping, the stop cancelled or skipped an instance, and no instance failed. */
     stoppedWithoutFailure: (_, { instances, ending }: Instances) =>
       ending !== undefined && firstFailed(instances) === undefined && instances.some(([, status]) => failsRun(status)),

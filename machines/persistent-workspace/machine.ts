@@ -1,7 +1,6 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import { parseTime } from "#util/time.ts";
-import { conditionChanged } from "../lib/conditions.ts";
 import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
@@ -56,7 +55,7 @@ export const persistentWorkspaceMachine = setup({
     dedicatedPodCannotStart: (_, { problems }: { problems: readonly PodProblem[] }) => problems.some(isFatal),
     /** The Bound condition does not report this yet. */
     waitReasonChanged: ({ context }, waiting: { reason: updates.UnboundReason; message: string }) =>
-      conditionChanged(context.status, updates.unbound(waiting)),
+      updates.conditionChanged(context.status, updates.unbound(waiting)),
     /** The object has the cleanup finalizer, so it cannot be deleted before the agent cleans up. */
     hasFinalizer: (_, { finalizer }: { finalizer: boolean }) => finalizer,
     /** The number of active Runs differs from the stored status. */
@@ -67,7 +66,7 @@ export const persistentWorkspaceMachine = setup({
       (parseTime(lastUsedTime) ?? 0) > (parseTime(context.status.lastUsedTime) ?? 0),
     /** The PodReady condition does not report this yet. */
     readinessChanged: ({ context }, ready: updates.Readiness) =>
-      conditionChanged(context.status, updates.podReadiness(context.status, ready)),
+      updates.conditionChanged(context.status, updates.podReadiness(context.status, ready)),
     /** No Run has used the workspace for its TTL, and its cleanup policy is not Retain. */
     unusedForTTL: (_, { hasElapsed, activeRuns, cleanupPolicy }: updates.Retention) =>
       hasElapsed && activeRuns === 0 && cleanupPolicy !== "Retain",

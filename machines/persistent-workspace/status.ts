@@ -7,6 +7,8 @@ import { withCondition } from "../lib/conditions.ts";
 import { clip } from "../lib/text.ts";
 import { mostUrgent, type PodProblem } from "./pod-problems.ts";
 
+export { conditionChanged } from "../lib/conditions.ts";
+
 /** A workspace's status without its phase. */
 export type WorkspaceFields = Omit<PersistentWorkspaceStatus, "phase">;
 

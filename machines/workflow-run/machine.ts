@@ -2,7 +2,6 @@ import { emit, type SnapshotFrom, setup } from "xstate";
 import { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { cancelReasons, outputsFailedReasons } from "../job/status.ts";
-import { conditionChanged } from "../lib/conditions.ts";
 import { flatten } from "../lib/flatten.ts";
 import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
@@ -60,7 +59,7 @@ const base = setup({
       updates.hasRecordedAction(context.status, uids),
     /** Jobs can still run, and the WorkspaceReady condition does not report this yet. */
     waitMessageChanged: ({ context }, wait: updates.WorkspaceWait) =>
-      usesWorkspaces(context.status) && conditionChanged(context.status, updates.workspaceWaits(wait)),
+      usesWorkspaces(context.status) && updates.conditionChanged(context.status, updates.workspaceWaits(wait)),
     /** Jobs can still run, and the WorkspaceReady condition reports that a job is waiting. */
     isWaitingForWorkspace: ({ context }) =>
       usesWorkspaces(context.status) && updates.isWaitingForWorkspace(context.status),

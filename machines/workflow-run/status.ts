@@ -24,6 +24,8 @@ import { cannotStartReasons } from "../step/status.ts";
 import { failsRun, isBad, progressOf } from "../work/derive.ts";
 import { addToActionHistory } from "./action-history.ts";
 
+export { conditionChanged } from "../lib/conditions.ts";
+
 /** A WorkflowRun's status without its phase. */
 export type WorkflowRunFields = Omit<WorkflowRunStatus, "phase">;
 
