@@ -6,7 +6,7 @@ import type { Progress } from "#workflows/expressions/functions.ts";
 import type { Flag } from "#workflows/plan.ts";
 import type { Values } from "./step/scope.ts";
 
-/** Summarizes the outcomes of a chain's steps so far. */
+/** Summarizes the outcomes of the steps so far. */
 export function progressOfSteps(steps: readonly StepStatus[]): Progress {
   const isFailed = steps.some(isBad);
   return { success: !isFailed, failure: isFailed, cancelled: false };
@@ -34,7 +34,7 @@ export function evaluateIf(
 }
 
 /** Evaluates `continue-on-error`. An expression without a value counts as false. */
-export function holds(flag: Flag, values: () => Values): boolean {
+export function evaluateFlag(flag: Flag, values: () => Values): boolean {
   if (typeof flag === "boolean") return flag;
   const known = values();
   const result = known.ok ? evaluateCondition(flag, known.values) : known;

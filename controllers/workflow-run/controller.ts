@@ -22,7 +22,7 @@ import { lacksTtl, needsTermination } from "./children/follow-ups.ts";
 import { findChildren, isCacheStale } from "./children/lookup.ts";
 import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./children/names.ts";
 import { createGroups } from "./concurrency/groups.ts";
-import { gatheringMs, isRoutine, isWide } from "./pace.ts";
+import { debounceMs, isRoutine, isWide } from "./pace.ts";
 import { advancing } from "./run/advance.ts";
 import { type ObservedState, planIn, type Source } from "./run/context.ts";
 import { deprecatedUse } from "./run/deprecated-fields.ts";
@@ -71,7 +71,7 @@ export function createWorkflowRunController(
     freeze: sources.freeze,
     onRefused: (run, name, message) => stateOf(run.metadata.uid).refused.set(name, message),
     waitingActions: actionInbox.waiting,
-    again: (run) => controller.enqueue(keyOf(run)),
+    requeue: (run) => controller.enqueue(keyOf(run)),
   });
   const resyncKeys = () => keysOf(informers.workflowRuns, ({ status }) => !hasEnded(status?.phase));
   const controller = createController({ name: "workflow-run", reconcile, resyncKeys, workers: 8, ...deps });
@@ -83,7 +83,7 @@ export function createWorkflowRunController(
         old?.status?.phase === "Running" &&
         next.status?.phase === "Running" &&
         old.metadata.generation === next.metadata.generation;
-      controller.enqueue(keyOf(next), { afterMs: isProgress ? gatheringMs : 0 });
+      controller.enqueue(keyOf(next), { afterMs: isProgress ? debounceMs : 0 });
       for (const child of family.below(next)) controller.enqueue(keyOf(child));
     } else if (old?.metadata.uid !== undefined) forget(old.metadata.uid);
   });
@@ -110,8 +110,7 @@ export function createWorkflowRunController(
     const wide = states.get(owner.uid)?.wideSince !== undefined;
     // A step of a small run is about to start.
     if (canWait && !wide) throttle.noteSmallRun();
-    const gathers = canWait || wide;
-    controller.enqueue(`${child?.metadata.namespace}/${owner.name}`, { afterMs: gathers ? gatheringMs : 0 });
+    controller.enqueue(`${child?.metadata.namespace}/${owner.name}`, { afterMs: canWait || wide ? debounceMs : 0 });
   }
 
   /** Records whether the run is wide and, if it is, returns the function that makes its requests. */

@@ -3,7 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 
 /** A run with this many running jobs collects changes, so that many steps share one status write. */
 const wideJobs = 8;
-export const gatheringMs = 100;
+export const debounceMs = 100;
 
 export const isWide = (activeJobs: number): boolean => activeJobs >= wideJobs;
 

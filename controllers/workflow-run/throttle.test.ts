@@ -85,7 +85,7 @@ test("a small run counts only if it was recent, and made progress beside the wid
   expect(start()).toHaveLength(3);
 });
 
-test("a pass stops limiter if a WorkflowAction is waiting, or a request hangs", async () => {
+test("a pass is no longer throttled if a WorkflowAction is waiting, or a request hangs", async () => {
   const { clock, noteSmallRun, start } = await wideRun(100);
   noteSmallRun();
   expect(start({ isAwaited: () => true })).toHaveLength(3);

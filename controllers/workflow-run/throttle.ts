@@ -43,7 +43,7 @@ export interface Throttle {
   /** Records that a small run has made progress. */
   noteSmallRun(): void;
   /** Returns the function that makes the requests of one reconcile of a wide run. */
-  limiter(pass: WideRun): Limiter;
+  limiter(run: WideRun): Limiter;
 }
 
 export function createThrottle(clock: Clock): Throttle {

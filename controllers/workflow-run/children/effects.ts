@@ -41,7 +41,7 @@ export interface EffectsOptions {
   /** Returns the UIDs of the actions that are waiting for a reconcile of the run, according to the cache. */
   readonly waitingActions: (run: WorkflowRun) => readonly string[];
   /** Requests another reconcile for a change that no watch reports. */
-  readonly again: (run: WorkflowRun) => void;
+  readonly requeue: (run: WorkflowRun) => void;
 }
 
 /** The API requests that follow from a stored status. All of them are idempotent. */
@@ -151,7 +151,7 @@ export function createEffects(
     } catch (error) {
       if (isAlreadyExists(error)) {
         // Another owner's object does not trigger a reconcile.
-        options.again(observed.run);
+        options.requeue(observed.run);
         return false;
       }
       if (!(error instanceof StatusError)) throw error;
@@ -172,7 +172,7 @@ export function createEffects(
     message: string,
   ): void {
     options.onRefused(run, child.metadata.name, message);
-    options.again(run);
+    options.requeue(run);
   }
 
   async function deleteUnclaimed(run: Run): Promise<void> {

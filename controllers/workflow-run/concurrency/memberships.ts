@@ -16,7 +16,7 @@ import { timestamp } from "#util/time.ts";
 import { queueConflict } from "#workflows/compile-concurrency.ts";
 import { type ContextValues, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import type { ConcurrencyPlan } from "#workflows/plan.ts";
-import { holds } from "../conditions.ts";
+import { evaluateFlag } from "../conditions.ts";
 import { groupName, maxGroup } from "./group-name.ts";
 import type { GroupEvents } from "./groups.ts";
 
@@ -58,7 +58,7 @@ export class GroupMemberships {
       reject(name.ok ? `a group name must have 1 to ${maxGroup} characters` : name.message);
       return;
     }
-    const cancelInProgress = holds(plan.cancelInProgress, () => ({ ok: true, values }));
+    const cancelInProgress = evaluateFlag(plan.cancelInProgress, () => ({ ok: true, values }));
     const queue = plan.queue && evaluateTemplate(plan.queue, values);
     const queues = queue?.ok === true && queue.value === "max";
     const problem =

@@ -12,7 +12,7 @@ import { parseTime } from "#util/time.ts";
 import { chainOf } from "#workflows/plan.ts";
 import { memberOf, progressOfNeeds } from "#workflows/values.ts";
 import { whySuperseded } from "../concurrency/memberships.ts";
-import { evaluateIf, holds } from "../conditions.ts";
+import { evaluateFlag, evaluateIf } from "../conditions.ts";
 import { shortMessage } from "../status/budget.ts";
 import { type JobContext, jobValuesOf, type RunStop } from "./context.ts";
 
@@ -104,7 +104,7 @@ export function retryFacts(context: JobContext): RetryFacts {
 
 /** Evaluates `continue-on-error` for a job that is failing. Returns the marker for its event, or nothing. */
 export function continuedMarker(context: JobContext): { readonly continued?: true } {
-  return holds(context.job.continueOnError, () => ({ ok: true, values: jobValuesOf(context) }))
+  return evaluateFlag(context.job.continueOnError, () => ({ ok: true, values: jobValuesOf(context) }))
     ? { continued: true }
     : {};
 }

@@ -1,7 +1,7 @@
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { newStep } from "#machines/step/machine.ts";
 import type { ActionWork, StepPlan } from "#workflows/plan.ts";
-import { holds } from "../conditions.ts";
+import { evaluateFlag } from "../conditions.ts";
 import { type JobContext, storedJob } from "../job/context.ts";
 import { actionScope, type ExpressionScope, jobScope, ownValues } from "./scope.ts";
 
@@ -51,4 +51,4 @@ export function storedStep(context: StepContext): StepStatus | undefined {
 
 /** Whether the job tolerates this step's failure. */
 export const continuesOnError = ({ scope, step }: StepContext): boolean =>
-  holds(step.continueOnError, () => ownValues(scope, step));
+  evaluateFlag(step.continueOnError, () => ownValues(scope, step));

@@ -3,7 +3,7 @@ import type { StepStartFacts } from "#machines/step/start.ts";
 import { isBad } from "#machines/work/derive.ts";
 import { clip } from "#util/text.ts";
 import { stepKind } from "#workflows/steps/kinds.ts";
-import { evaluateIf, holds, ifResult, progressOfSteps } from "../conditions.ts";
+import { evaluateFlag, evaluateIf, ifResult, progressOfSteps } from "../conditions.ts";
 import { jobTimeoutMs } from "../job/context.ts";
 import { cancelFacts, deadlineOf } from "../job/observe-stop.ts";
 import { shortMessage } from "../status/budget.ts";
@@ -50,5 +50,5 @@ export function continuedAtStart({ scope, step }: StepContext): { readonly conti
     const own = ownValues(scope, step);
     return own.ok ? own : outerValues(scope);
   };
-  return holds(step.continueOnError, values) ? { continued: true } : {};
+  return evaluateFlag(step.continueOnError, values) ? { continued: true } : {};
 }

@@ -39,7 +39,7 @@ const wiring: EffectsOptions = {
   freeze: async () => {},
   onRefused: ignore,
   waitingActions: () => [],
-  again: ignore,
+  requeue: ignore,
 };
 
 /** Returns a client and caches that serve the objects and record the writes. They have only the methods that a reconcile calls. */
