@@ -145,7 +145,7 @@ export const matrixStopOf = (result: Accumulator, job: JobPlan): StopRequest | u
 /** Starts a matrix job, advances its instances, and ends the job once they have all finished. */
 function* advanceMatrix(result: Accumulator, job: JobPlan): Work<void> {
   const context = contextOf(result, job);
-  const { status } = advanceMatrixJob(context);
+  const { status, effects } = advanceMatrixJob(context);
   setJob(result, job.id, status);
   if (status.phase !== "Running") return;
   const matrix = context.jobStatus.phase === "Waiting" ? matrixOf(context) : undefined;
@@ -155,7 +155,7 @@ function* advanceMatrix(result: Accumulator, job: JobPlan): Work<void> {
   const instances = instancesIn(result.jobs, job.id, status.instances ?? 0);
   const { maxParallel: limit = instances.length } = limitsOf(job, context.values, jobValuesOf(context));
   const slots = new SlotUsage(instances, result.memberships);
-  let stop = matrixStopOf(result, job);
+  let stop = effects[0]?.request;
   for (const [id, { phase }] of instances) {
     if (hasEnded(phase)) continue;
     yield;

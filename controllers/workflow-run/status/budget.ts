@@ -69,7 +69,7 @@ export const freeBytesForInputs = (status?: WorkflowRunStatus): number =>
 
 /** Returns the number of bytes that a change of a job adds to the status. */
 export const growthOf = (before: JobStatus | undefined, after: JobStatus): number =>
-  expectedJobBytes(after) - (before === undefined ? 0 : expectedJobBytes(before));
+  before === after ? 0 : expectedJobBytes(after) - (before === undefined ? 0 : expectedJobBytes(before));
 
 /** The jobs in a large run's pages are the same objects in every reconcile, so they are measured once. */
 const measured = new WeakMap<JobStatus, number>();
