@@ -1,18 +1,18 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { stableJson } from "./json.ts";
 
 /** Returns the SHA-256 hash of a string, in hexadecimal. */
 export function sha256(text: string): string {
-  return createHash("sha256").update(text, "utf8").digest("hex");
+  return hash("sha256", text);
 }
 
 /**
  * Returns the 32-bit FNV-1a hash of a string's UTF-8 bytes. It is stable and well distributed, but not cryptographically secure.
  */
 export function fnv1a32(text: string): number {
-  let hash = 0x811c9dc5;
-  for (const byte of Buffer.from(text, "utf8")) hash = Math.imul(hash ^ byte, 0x01000193);
-  return hash >>> 0;
+  let value = 0x811c9dc5;
+  for (const byte of Buffer.from(text, "utf8")) value = Math.imul(value ^ byte, 0x01000193);
+  return value >>> 0;
 }
 
 /**
