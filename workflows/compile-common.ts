@@ -39,16 +39,16 @@ export function compileCommon(
     ...checkDuration(under(path, "timeout"), timeout),
     ...checkDuration(under(path, "retry", "backoff"), retry?.backoff, { minMs: 0, maxMs: maxBackoffMs }),
   ];
-  const asked = condition === undefined ? undefined : compileIf(condition, scopes.condition, under(path, "if"));
-  if (asked?.ok === false) errors.push(...asked.errors);
-  const going = compileFlag(flag, scopes, under(path, "continue-on-error"));
-  errors.push(...going.errors);
+  const compiledIf = condition === undefined ? undefined : compileIf(condition, scopes.condition, under(path, "if"));
+  if (compiledIf?.ok === false) errors.push(...compiledIf.errors);
+  const compiledFlag = compileFlag(flag, scopes, under(path, "continue-on-error"));
+  errors.push(...compiledFlag.errors);
   const timeoutMs = parseDuration(timeout);
   const backoffMs = parseDuration(retry?.backoff) ?? defaultBackoffMs;
   const common = {
-    ...(asked?.ok === true ? { if: asked.condition } : {}),
+    ...(compiledIf?.ok === true ? { if: compiledIf.condition } : {}),
     ...(timeout === undefined || timeoutMs === undefined ? {} : { timeout, timeoutMs }),
-    continueOnError: going.flag,
+    continueOnError: compiledFlag.flag,
     ...(retry === undefined ? {} : { retry: { attempts: retry.attempts, backoffMs } }),
   };
   return { common, errors };

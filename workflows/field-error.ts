@@ -26,16 +26,16 @@ export function listOf(names: Iterable<string>, limit = 20): string {
 /**
  * Returns errors for the fields of a job or step that do not apply to its kind.
  *
- * @param foreign the inapplicable fields, with what to do instead
+ * @param rejectedFields the inapplicable fields, with what to do instead
  * @param what describes the kind, such as `a job with uses`
  */
-export function foreignErrors<Spec extends object>(
+export function rejectedFieldErrors<Spec extends object>(
   spec: Spec,
-  foreign: Readonly<Partial<Record<keyof Spec, string>>>,
+  rejectedFields: Readonly<Partial<Record<keyof Spec, string>>>,
   what: string,
   path: string,
 ): FieldError[] {
-  return Object.entries(foreign as Record<string, string>).flatMap(([name, instead]) =>
+  return Object.entries(rejectedFields as Record<string, string>).flatMap(([name, instead]) =>
     spec[name as keyof Spec] === undefined
       ? []
       : [forbidden(under(path, name), `${what} cannot have ${name}`, instead)],

@@ -16,7 +16,7 @@ export const batchOutputs = ["batch", "succeeded", "failed"] as const;
 
 /** A job with `batch`, which runs a script for each item as a child Batch. */
 export const batchJob: JobKind<BatchWork> = {
-  foreign: {
+  rejectedFields: {
     with: "Use env to set variables. The with field only passes inputs to a called Workflow.",
     outputs: `Remove it. The job has the outputs ${batchOutputs.join(", ")}.`,
     isolation: "Remove it. The items of a Batch run in shared Pods.",

@@ -10,7 +10,7 @@ import type { JobCompileContext, JobKind } from "./kind.ts";
 
 /** A job with `uses`, which runs a Workflow as a child WorkflowRun. */
 export const callJob: JobKind<WorkflowWork> = {
-  foreign: {
+  rejectedFields: {
     "runs-on": "Remove it. Each job in the called Workflow sets its own runs-on.",
     env: "Pass values in `with`. The called Workflow has its own env.",
     outputs: "Remove it. The job gets its outputs from the called Workflow.",

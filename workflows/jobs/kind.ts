@@ -30,7 +30,7 @@ export interface JobCompileContext {
 /** Everything that the workflow language knows about one kind of job. */
 export interface JobKind<JobWork> {
   /** The job fields that do not apply to this kind, with what to do instead. */
-  readonly foreign: Readonly<Partial<Record<keyof PlainJob, string>>>;
+  readonly rejectedFields: Readonly<Partial<Record<keyof PlainJob, string>>>;
   /** Whether the job inherits the workflow's variables. */
   readonly inheritsEnv: boolean;
   /** The outputs that every job of this kind has, instead of declared outputs. */

@@ -1,7 +1,7 @@
 import { checkLimits } from "#api/validation/amounts.ts";
 import { invalid, required } from "#api/validation/rule.ts";
 import type { Work } from "#util/work.ts";
-import { foreignErrors, under } from "../field-error.ts";
+import { rejectedFieldErrors, under } from "../field-error.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { JobPlan, StepsWork } from "../plan.ts";
 import type { CompiledWork } from "../steps/kind.ts";
@@ -43,5 +43,8 @@ export function* compileJobWork(spec: PlainJob, context: JobCompileContext): Wor
   const kind: JobKind<JobWork> = byField[field];
   const { work, errors } = yield* kind.compile(spec, context);
   const ofLimits = checkLimits(under(path, "resources", "limits"), spec.resources?.limits);
-  return { work, errors: [...foreignErrors(spec, kind.foreign, `a job with ${field}`, path), ...ofLimits, ...errors] };
+  return {
+    work,
+    errors: [...rejectedFieldErrors(spec, kind.rejectedFields, `a job with ${field}`, path), ...ofLimits, ...errors],
+  };
 }

@@ -12,7 +12,7 @@ import type { JobCompileContext, JobKind } from "./kind.ts";
 
 /** A job with `steps`, which run in sequence on one Runtime. */
 export const stepsJob: JobKind<StepsWork> = {
-  foreign: { with: "Use env to set variables. The with field only passes inputs to a called Workflow." },
+  rejectedFields: { with: "Use env to set variables. The with field only passes inputs to a called Workflow." },
   inheritsEnv: true,
   compile,
   templates: ({ runsOn, host }) => (host ? [runsOn, host.runsOn, host.image] : [runsOn]),

@@ -9,7 +9,7 @@ import type { CompiledWork, StepKind } from "./kind.ts";
 
 /** A step with `uses`, which runs the steps of an Action. */
 export const actionStep: StepKind<ActionWork> = {
-  foreign: {
+  rejectedFields: {
     "working-directory": "Set it on a run step.",
     shell: "Remove it. Only a run step has a shell.",
     retry: "Set retry on the job or on the steps of the Action.",

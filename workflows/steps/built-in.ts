@@ -6,7 +6,7 @@ import type { StepKind } from "./kind.ts";
 
 /** A built-in action or a service in a kruntimes workflow. The GitHub step runner executes it. */
 export const builtInStep: StepKind<BuiltInWork> = {
-  foreign: {},
+  rejectedFields: {},
   node: "Step",
   compile({ task = { phase: "setup" } }, { scopes, path }) {
     const templates = new Map<string, Template>();

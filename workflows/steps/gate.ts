@@ -11,15 +11,15 @@ import type { CompiledWork, StepKind } from "./kind.ts";
 
 /** A step with `suspend`, which waits for a Resume. */
 export const gateStep: StepKind<GateWork> = {
-  foreign: {
+  rejectedFields: {
     "working-directory": "Set it on a run step.",
     shell: "Remove it. Only a run step has a shell.",
     with: "Use env to set variables. The with field only passes inputs to an Action.",
     env: "Remove it. A gate does not run a program.",
     artifacts: "Remove it. A gate does not run a program.",
     timeout: "Set suspend.duration to open the gate automatically after that time.",
-    retry: "Remove it, or set retry on the job. A gate does not fail.",
-    "continue-on-error": "Remove it. A gate does not fail.",
+    retry: "Remove it, or set retry on the job. A rejected gate is never repeated automatically.",
+    "continue-on-error": "Remove it. The steps after a gate must not run without its approval.",
   },
   node: "Gate",
   compile: ({ suspend = {} }, { scopes, path }) => compileGate(suspend, scopes.rest, path),

@@ -5,7 +5,7 @@ import type { StepKind } from "./kind.ts";
 
 /** A step of a GitHub workflow. github/plan/compile.ts compiles such steps, so they are an error in any other workflow. */
 export const githubStep: StepKind<GithubWork> = {
-  foreign: {},
+  rejectedFields: {},
   node: "Step",
   compile: ({ name = "" }, { path }) => ({
     work: { kind: "github", step: { name, phase: "setup" } },

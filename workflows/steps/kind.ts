@@ -25,7 +25,7 @@ export interface CompiledWork<Work> {
 /** Everything that the workflow language knows about one kind of step. */
 export interface StepKind<Work> {
   /** The step fields that do not apply to this kind, with what to do instead. */
-  readonly foreign: Readonly<Partial<Record<keyof StepSpec, string>>>;
+  readonly rejectedFields: Readonly<Partial<Record<keyof StepSpec, string>>>;
   /** Its `type` for node field selectors. */
   readonly node: "Step" | "Gate";
   compile(spec: StepSpec & Pick<PlainStep, "task">, context: StepCompileContext): CompiledWork<Work>;

@@ -1,6 +1,6 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import { invalid, required } from "#api/validation/rule.ts";
-import { foreignErrors, listOf } from "../field-error.ts";
+import { listOf, rejectedFieldErrors } from "../field-error.ts";
 import type { PlainStep } from "../plain/model.ts";
 import { noScript, type StepPlan } from "../plan.ts";
 import { actionStep } from "./action.ts";
@@ -46,8 +46,8 @@ export function compileWork(spec: StepSpec & Pick<PlainStep, "task">, context: S
     const message = `step "${spec.name}" cannot combine ${listOf([field, ...more])}`;
     return { work: noScript, errors: [invalid(path, message, advice)] };
   }
-  const { foreign, compile } = byField[field];
-  const misplaced = foreignErrors(spec, foreign, `a step with ${field}`, path);
+  const { rejectedFields, compile } = byField[field];
+  const misplaced = rejectedFieldErrors(spec, rejectedFields, `a step with ${field}`, path);
   const { work, errors } = compile(spec, context);
   return { work, errors: [...misplaced, ...errors] };
 }

@@ -12,7 +12,7 @@ export const shells = ["bash", "sh", "python", "node"] as const satisfies readon
 
 /** A step with `run`, whose script becomes a child Run. */
 export const scriptStep: StepKind<ScriptWork> = {
-  foreign: {
+  rejectedFields: {
     with: "Use env to set variables. The with field only passes inputs to an Action.",
   },
   node: "Step",
