@@ -6,7 +6,7 @@ import { Argument, Command } from "commander";
 import { markdownTable } from "#machines/lib/table.ts";
 import { chartNames, huntCharts } from "./mutation/charts.ts";
 import { type Area, areaNames, type Hunt, type HuntOptions, huntCode } from "./mutation/code.ts";
-import { checkDecisions, type DecisionOptions } from "./mutation/decisions.ts";
+import { checkDecisions, type DecisionOptions } from "./mutation/decisions/check.ts";
 import { checkDiff } from "./mutation/diff.ts";
 import { namesOf, wholeNumber } from "./options.ts";
 
@@ -26,20 +26,23 @@ const command = new Command("npm run test:mutation --")
     350,
   )
   .option("--seed <n>", "seed that selects the sample", wholeNumber(), 1)
-  .option(
-    "--resume <directory>",
-    "store the results in this file, and only retest mutants whose code or tests have changed",
-  )
+  .option("--resume <directory>", "store the results in this directory, and continue from the results that it has")
   .option(
     "--diff",
     "instead of running tests, check that statecharts:diff reports each mutant; --faults limits the number of source mutants",
   )
   .option(
     "--decisions <n>",
-    "only check this many mutants of observers and guards against the diff and the generated tests",
+    "only run the generated tests, on this many mutants of the workflow, workspace and schedule controllers",
     wholeNumber(1),
   )
   .option("--only <ids>", "rerun these comma-separated mutants from the output of --decisions", (ids) => ids.split(","))
+  .option("--seconds <n>", "with --decisions, the CPU time for the tests of each mutant", wholeNumber(), 60)
+  .option(
+    "--retest <pattern>",
+    "with --decisions and --resume, run the test files that match this regular expression again",
+    (text) => new RegExp(text),
+  )
   .parse();
 const options = command.opts<MutationOptions>();
 const [chart] = command.processedArgs as [string | undefined];
@@ -72,7 +75,7 @@ async function huntSample(): Promise<boolean> {
   return found >= leastFound;
 }
 
-if (options.decisions ?? options.only) process.exitCode = (await checkDecisions(options, leastFound)) ? 0 : 1;
+if (options.decisions ?? options.only) process.exitCode = (await checkDecisions(options)) ? 0 : 1;
 else if (options.diff) process.exitCode = (await checkDiff(chart, options)) ? 0 : 1;
 else {
   const chartsHold = options.in !== undefined || (await huntCharts(chart));

@@ -308,20 +308,32 @@ test("draws only the neighborhood of a change", () => {
   expect(drawing?.match(/(?<=")[^"|]+(?="[|)\]])/g)).toEqual(["On", "Off", "~ PRESS", "PRESS"]);
 });
 
-test("compares two commits, regardless of the working tree", () => {
+test("ignores renamed variables and helpers, but not a renamed helper that also changed", () => {
+  const renames: Edit[] = [
+    ["next", "successor"],
+    ["(uses: number)", "(total: number)"],
+    ["uses >= limits", "total >= limits"],
+  ];
+  expect(reportOn(...renames)).toBe("No statechart differs from main.\n");
+  expect(headings(reportOn(...renames, ["count + 1", "count + 2"]))).toEqual(["Changed function `count`"]);
+  expect(headings(reportOn(["uses >= limits.uses", "limits.uses >= uses"]))).toEqual(["Changed function `isWorn`"]);
+});
+
+test("compares two commits, regardless of the working tree", async () => {
   edit(["const meta", "nonsense; const meta"]);
-  expect(headings(diffRevisions(root, "main", "work"))).toEqual(["Changed value `limits.uses`"]);
-  expect(diffRevisions(root, "main", "work")).toContain("| `api/limits.ts` | `limits` |");
-  expect(() => diffRevisions(root, "main")).toThrow(
+  const text = await diffRevisions(root, "main", "work");
+  expect(headings(text)).toEqual(["Changed value `limits.uses`"]);
+  expect(text).toContain("**No workflows were compared**, because main has no workflow generator.");
+  await expect(diffRevisions(root, "main")).rejects.toThrow(
     "the statecharts of the working tree cannot be loaded: ReferenceError: nonsense is not defined",
   );
 });
 
-test("reports whole statecharts as added or removed", () => {
-  const text = diffRevisions(root, commits.empty, "main");
+test("reports whole statecharts as added or removed", async () => {
+  const text = await diffRevisions(root, commits.empty, "main");
   expect(text).toContain("has no `machines/index.ts`");
   expect(text).toContain("| `On` | `PRESS` |  | `Off` | `click` | `user` |");
-  expect(diffRevisions(root, "main", commits.empty)).toContain("- **light**: removed");
+  expect(await diffRevisions(root, "main", commits.empty)).toContain("- **light**: removed");
 });
 
 test.each(["nonsense", "--all"])("rejects the ref %s", (ref) => {

@@ -1,16 +1,26 @@
 /** `npm run statecharts:diff -- GIT_REF` prints, as Markdown, how the statecharts in the working tree differ from those of a commit. */
 import { join } from "node:path";
 import { Command } from "commander";
+import { wholeNumber } from "./options.ts";
 import { compareStatecharts } from "./statecharts-diff/compare.ts";
-import { sourceChanges } from "./statecharts-diff/compare-sources.ts";
+import { changedFiles } from "./statecharts-diff/compare-sources.ts";
+import { compareWorkflows } from "./statecharts-diff/compare-workflows.ts";
 import { report } from "./statecharts-diff/report.ts";
 import { loadRevision, mergeBase, RevisionError } from "./statecharts-diff/revision.ts";
+
+/** Each workflow takes about half a second on each revision. */
+const defaultWorkflows = 20;
 
 /**
  * Compares two revisions of a repository.
  * @param head the ref with the changes. The default is the working tree.
  */
-export function diffRevisions(root: string, base: string, head?: string): string {
+export async function diffRevisions(
+  root: string,
+  base: string,
+  head?: string,
+  workflowCount = defaultWorkflows,
+): Promise<string> {
   const load = (ref?: string) => {
     const revision = loadRevision(root, ref);
     revision.close();
@@ -23,7 +33,9 @@ export function diffRevisions(root: string, base: string, head?: string): string
     before.statecharts.length === 0
       ? `${name} has no \`machines/index.ts\`, so every statechart is listed as new.\n\n`
       : "";
-  return note + report(compareStatecharts(before.statecharts, after.statecharts), name, sourceChanges(before, after));
+  const hasChanged = changedFiles(before.tree, after.tree).length > 0;
+  const workflows = hasChanged ? await compareWorkflows(root, name, head, workflowCount) : undefined;
+  return note + report(compareStatecharts(before.statecharts, after.statecharts), name, workflows);
 }
 
 if (import.meta.main) {
@@ -36,6 +48,12 @@ if (import.meta.main) {
       "--merge-base",
       "compare with the commit at which this branch left main, or on main with the previous commit",
     )
+    .option(
+      "--workflows <n>",
+      "the number of generated workflows to run on both revisions",
+      wholeNumber(),
+      defaultWorkflows,
+    )
     .parse();
   const [ref, head] = command.args;
   if ((ref === undefined) === (command.opts().mergeBase === undefined)) {
@@ -44,7 +62,7 @@ if (import.meta.main) {
   try {
     const base = ref ?? mergeBase(root);
     if (base === undefined) console.log("There is no earlier commit to compare the statecharts with.");
-    else process.stdout.write(diffRevisions(root, base, head));
+    else process.stdout.write(await diffRevisions(root, base, head, command.opts().workflows));
   } catch (error) {
     if (!(error instanceof RevisionError)) throw error;
     command.error(error.message);

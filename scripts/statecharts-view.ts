@@ -7,7 +7,7 @@ import { collect, type Source } from "./statecharts/explorer/collect.ts";
 import type { ExplorerData, Side } from "./statecharts/explorer/data.ts";
 import { explorerPage } from "./statecharts/explorer/page.ts";
 import { compareStatecharts, isRewording } from "./statecharts-diff/compare.ts";
-import { sourceChanges } from "./statecharts-diff/compare-sources.ts";
+import { changedFiles } from "./statecharts-diff/compare-sources.ts";
 import { loadRevision, RevisionError } from "./statecharts-diff/revision.ts";
 
 /**
@@ -34,10 +34,7 @@ export async function writeExplorer(root: string, directory: string, ref?: strin
   const data: ExplorerData = {
     ...(before !== undefined && { before: await collect(before, "before", diffs) }),
     after: await collect(after, "after", diffs),
-    changedFiles: (before ? sourceChanges(before.revision, after.revision) : []).map(({ file, feeds, mayFeed }) => ({
-      file,
-      charts: [...feeds, ...mayFeed],
-    })),
+    changedFiles: before ? changedFiles(before.revision.tree, after.revision.tree) : [],
     changed: Object.fromEntries(
       diffs.map((diff) => [
         diff.name,

@@ -12,7 +12,7 @@ import { markdownTable, stateTable, transitionTable, writerTable } from "#machin
 import { graphOf } from "./statecharts/graph.ts";
 import { layOut } from "./statecharts/layout.ts";
 import { type Picture, picturesOf, svgOf } from "./statecharts/pictures.ts";
-import { eventSources } from "./statecharts-diff/feeds.ts";
+import { eventSources } from "./statecharts-diff/event-sources.ts";
 import { SourceTree } from "./statecharts-diff/source-tree.ts";
 
 const folder = "docs/statecharts";

@@ -3,7 +3,7 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { Stryker } from "@stryker-mutator/core";
 import { type Equivalent, equivalents } from "./equivalents.ts";
-import { excludedMutations, type MutationSite, mutationSitesOf, sample } from "./sites.ts";
+import { excludedMutations, isSource, type MutationSite, mutationSitesOf, sample } from "./sites.ts";
 
 /** The code to mutate, with the tests that cover it. */
 const areas = {
@@ -51,10 +51,6 @@ export async function* huntCode(
     if (here.length > 0) yield await hunt(area, here, resume);
   }
 }
-
-/** Code that only tests use is not mutated. */
-const isSource = (file: string) =>
-  !/\.(?:test|gen|d)\.ts$|(?:cases|-contract)\.ts$|\/testing\/|\/conformance-/.test(file);
 
 async function hunt(area: Area, sites: readonly MutationSite[], resume: string | undefined): Promise<Hunt> {
   const results = await new Stryker({

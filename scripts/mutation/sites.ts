@@ -19,6 +19,10 @@ export interface MutationSite {
  */
 export const excludedMutations = ["StringLiteral", "ObjectLiteral", "ArrowFunction", "OptionalChaining"];
 
+/** Code that only tests use is not mutated. */
+export const isSource = (file: string) =>
+  !/\.(?:test|gen|d)\.ts$|(?:cases|-contract)\.ts$|\/testing\/|\/conformance-/.test(file);
+
 /** A site with more mutations is a whole function, and its contents are separate sites. */
 const maxMutants = 4;
 
@@ -96,11 +100,12 @@ export function sample(sites: readonly MutationSite[], faults: number, seed: num
   return drawn;
 }
 
+export const offsetOf = (lines: readonly string[], { line, column }: Point): number =>
+  lines.slice(0, line).reduce((offset, each) => offset + each.length + 1, column);
+
 export function applyMutant(text: string, { location, replacement }: SourceMutant): string {
   const lines = text.split("\n");
-  const [start, end] = [location.start, location.end].map(({ line, column }) =>
-    lines.slice(0, line).reduce((offset, each) => offset + each.length + 1, column),
-  );
+  const [start, end] = [location.start, location.end].map((point) => offsetOf(lines, point));
   // Stryker replaces syntax nodes, so the replacement of `a && b` by `a || b` must keep its precedence as text.
   const needsParentheses = !replacement.startsWith("{") && /&&|\|\||\?\?/.test(replacement);
   return text.slice(0, start) + (needsParentheses ? `(${replacement})` : replacement) + text.slice(end);

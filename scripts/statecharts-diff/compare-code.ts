@@ -1,5 +1,6 @@
 /** Finds the functions and constants that differ between two versions of a guard or an action. */
 import type { Code } from "./code.ts";
+import { withoutNames } from "./syntax.ts";
 
 export interface CodeChange {
   readonly name: string;
@@ -24,7 +25,8 @@ export function compareCode(root: CodeChange, labelIsReported: boolean): CodeCha
     if (isReported && !(before.isComposite && after.isComposite)) return;
     if (!isReported) visited.set(before, partners.add(after));
     const name = after.name ?? reference;
-    if (!isReported && before.normalized !== after.normalized) changes.push({ name, before, after, usedIn });
+    if (!isReported && before.normalized !== after.normalized && !isRenamed(before, after))
+      changes.push({ name, before, after, usedIn });
     for (const [key, used] of after.uses) {
       const old = before.uses.get(key);
       // An anonymous function inside a value, such as the argument of `emit`, goes by the name of the value.
@@ -35,4 +37,24 @@ export function compareCode(root: CodeChange, labelIsReported: boolean): CodeCha
   };
   visit(root, labelIsReported);
   return changes;
+}
+
+/**
+ * Whether two versions differ at most in the names of variables. A new name must refer to the same code as the old name.
+ * @param assumed the pairs that are being compared, because functions can be recursive
+ */
+function isRenamed(before: Code, after: Code, assumed = new Map<Code, Code>()): boolean {
+  if (assumed.get(before) === after) return true;
+  if (before.uses.size !== after.uses.size || shapeOf(before) !== shapeOf(after)) return false;
+  const [old, path] = [[...before.uses], new Map(assumed).set(before, after)];
+  return [...after.uses].every(([name, used], index) => {
+    const [oldName, oldUsed = used] = old[index] ?? [];
+    // The caller compares the code that the outermost function still uses under the same name.
+    return (assumed.size === 0 && name === oldName) || isRenamed(oldUsed, used, path);
+  });
+}
+
+function shapeOf({ normalized, source, uses }: Code): string {
+  const variables = new Set(Array.from(uses.keys(), (path) => path.replace(/\..*/, "")));
+  return source === undefined ? normalized : withoutNames(normalized, [...variables]);
 }

@@ -1,10 +1,11 @@
 /** Writes the differences between two revisions as Markdown for a reviewer. */
 import type { AnyEventObject } from "xstate";
+import { stringify } from "yaml";
 import { markdownTable } from "#machines/lib/table.ts";
 import type { SourceLocation } from "./code.ts";
 import { type Change, type ChartDiff, codeKey, type FieldChange, isRewording, latest } from "./compare.ts";
 import type { CodeChange } from "./compare-code.ts";
-import type { SourceChange } from "./compare-sources.ts";
+import type { WorkflowComparison } from "./compare-workflows.ts";
 import { type Example, type Examples, findExamples } from "./examples.ts";
 import { codeBlock, inlineCode, lineDiff } from "./markdown.ts";
 import { picture } from "./picture.ts";
@@ -16,46 +17,47 @@ const maxResultRows = 12;
 /** The fields of a transition that the machine does not read. */
 const metadataFields: ReadonlySet<string> = new Set(["writers", "reasons", "reopens", "description"]);
 
-export function report(diffs: readonly ChartDiff[], base: string, sources: readonly SourceChange[] = []): string {
-  if (diffs.length + sources.length === 0) return `No statechart differs from ${base}.\n`;
+/** @param workflows absent if no code changed in the programs that run the statecharts */
+export function report(diffs: readonly ChartDiff[], base: string, workflows?: WorkflowComparison): string {
   const shownCode = new Map<string, string>();
+  const legend =
+    "In the diagrams, `+` (green) is added, `−` (red) is removed, `~` (yellow) is changed, and gray is unchanged.";
   const blocks = [
-    `# Statechart changes since ${base}`,
-    ...(diffs.length === 0
-      ? ["The transitions are the same, but code around them changed, so the behavior may differ."]
-      : [
-          diffs.map(summary).join("\n"),
-          "In the diagrams, `+` (green) is added, `−` (red) is removed, `~` (yellow) is changed, and gray is unchanged.",
-        ]),
-    ...sourceTable(sources),
+    headline(diffs, base, workflows),
+    ...(diffs.length === 0 ? [] : [diffs.map(summary).join("\n"), legend]),
+    ...(workflows === undefined ? [] : workflowSection(workflows)),
     ...diffs.flatMap((diff) => [`## ${diff.name}`, ...chartSection(diff, shownCode)]),
-    ...sourceDiffs(sources),
   ];
   return `${blocks.map((block) => block.trimEnd()).join("\n\n")}\n`;
 }
 
-function sourceTable(sources: readonly SourceChange[]): string[] {
-  if (sources.length === 0) return [];
-  const rows = sources.map(({ file, declarations, feeds, mayFeed }) => [
-    inlineCode(file),
-    codeList(declarations.map(({ name }) => name)),
-    feeds.join(", "),
-    feeds.length + mayFeed.length === 0 ? "any, through shared objects" : mayFeed.join(", "),
-  ]);
-  return ["## Code that feeds the statecharts", markdownTable(["File", "Changed", "Feeds", "May also feed"], rows)];
+function headline(diffs: readonly ChartDiff[], base: string, workflows?: WorkflowComparison): string {
+  if (workflows?.kind === "different") return `# Workflows behave differently than in ${base}`;
+  if (diffs.length > 0) return `# Statechart changes since ${base}`;
+  if (workflows?.kind === "skipped") return `# Code outside the statecharts changed since ${base}`;
+  return `No statechart differs from ${base}.`;
 }
 
-/** These come last, because a long comment on a pull request is cut off. */
-function sourceDiffs(sources: readonly SourceChange[]): string[] {
-  const lines = (text: string) => (text === "" ? [] : text.split("\n"));
-  const blocks = sources
-    .filter(({ feeds }) => feeds.length > 0)
-    .flatMap(({ file, declarations }) => [
-      inlineCode(file),
-      ...declarations.map(({ before, after }) => lineDiff(lines(before), lines(after))),
-    ]);
-  if (blocks.length === 0) return [];
-  return ["<details><summary>Changed lines of the code that feeds the statecharts</summary>", ...blocks, "</details>"];
+function workflowSection(workflows: WorkflowComparison): string[] {
+  if (workflows.kind === "skipped") return [`**No workflows were compared**, because ${workflows.why}.`];
+  if (workflows.kind === "same") {
+    const { same, raced } = workflows;
+    const races = raced === 0 ? "" : ` In the other ${raced}, only results that depend on timing differed.`;
+    return [
+      `The code changed, and **${same} of ${count(same + raced, "generated workflow")} behaved the same** on both revisions.${races} These workflows do not cover failures of the cluster, schedules, sessions or Functions.`,
+    ];
+  }
+  const { scenario, facts } = workflows;
+  const rows = facts
+    .slice(0, maxResultRows)
+    .map(({ fact, before, after }) => [fact, inlineCode(before), inlineCode(after)]);
+  return [
+    "This is the smallest workflow found that behaves differently:",
+    codeBlock("yaml", stringify(scenario, { aliasDuplicateObjects: false, lineWidth: 0 }).trimEnd()),
+    markdownTable(["Result", "Before", "After"], rows),
+    ...(facts.length > rows.length ? [`The table omits ${count(facts.length - rows.length, "more result")}.`] : []),
+    "To replay the workflow, save it and run `npm run sim -- --workflow-file FILE --trace`.",
+  ];
 }
 
 function summary({ name, changes, before, after }: ChartDiff): string {

@@ -4,6 +4,7 @@ import {
   cpSync,
   existsSync,
   globSync,
+  mkdtempDisposableSync,
   mkdtempSync,
   readFileSync,
   realpathSync,
@@ -84,9 +85,9 @@ export function loadRevision(root: string, ref?: string): Revision {
   try {
     const tree = SourceTree.read(root, commit);
     if (commit === undefined) copyWorkingTree(root, directory);
-    else extractCommit(root, commit, directory);
+    else extractCommit(root, commit, directory, requiredPaths);
     if (!existsSync(join(directory, "machines/index.ts"))) return { directory, statecharts: [], tree, close };
-    symlinkSync(join(import.meta.dirname, "../../node_modules"), join(directory, "node_modules"));
+    linkPackages(directory);
     for (const file of machineFiles(directory)) {
       writeFileSync(join(directory, file), markTransitions(file, readFileSync(join(directory, file), "utf8")));
     }
@@ -100,6 +101,19 @@ export function loadRevision(root: string, ref?: string): Revision {
     const why = String(cause).replaceAll(`${directory}/`, "");
     throw new RevisionError(`the statecharts of ${ref ?? "the working tree"} cannot be loaded: ${why}`, { cause });
   }
+}
+
+/** Extracts a whole commit into a temporary directory, in which its code can run. */
+export function checkOut(root: string, ref: string): Disposable & { readonly path: string } {
+  const commit = resolveCommit(root, ref);
+  const directory = mkdtempDisposableSync(join(realpathSync(tmpdir()), "statecharts-"));
+  extractCommit(root, commit, directory.path, git(root, "ls-tree", "--name-only", commit)?.match(/.+/g) ?? []);
+  linkPackages(directory.path);
+  return directory;
+}
+
+function linkPackages(directory: string): void {
+  symlinkSync(join(import.meta.dirname, "../../node_modules"), join(directory, "node_modules"));
 }
 
 /** Lists the source files in `machines/`, by their path from `directory`. */
@@ -120,8 +134,8 @@ function copyWorkingTree(root: string, directory: string): void {
   }
 }
 
-function extractCommit(root: string, commit: string, directory: string): void {
-  const paths = requiredPaths.filter((path) => git(root, "cat-file", "-e", `${commit}:${path}`) !== undefined);
+function extractCommit(root: string, commit: string, directory: string, wanted: readonly string[]): void {
+  const paths = wanted.filter((path) => git(root, "cat-file", "-e", `${commit}:${path}`) !== undefined);
   if (paths.length === 0) return;
   const archive = execFileSync("git", ["-C", root, "archive", "--format=tar", commit, ...paths], {
     maxBuffer: 256 * 1024 * 1024,

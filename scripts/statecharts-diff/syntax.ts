@@ -30,6 +30,13 @@ export function analyzeFunction(source: string): FunctionSyntax {
   throw new SyntaxError(`cannot parse the function ${source}`);
 }
 
+/** Returns the same text for functions that differ only in the names of their local variables and of `outerVariables`. */
+export function withoutNames(normalized: string, outerVariables: readonly string[]): string {
+  const module = `export default (${outerVariables}) => (${normalized}\n)`;
+  const { code, errors } = minifySync("function.js", module, { compress: false, mangle: true });
+  return errors.length > 0 ? normalized : code;
+}
+
 function referencesIn(node: ESTree.Node, outerNames: ReadonlySet<string>): Reference[] {
   const path = pathOf(node);
   if (path !== undefined) return outerNames.has(path[0]) ? [] : [path];

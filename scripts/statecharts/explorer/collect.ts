@@ -7,7 +7,7 @@ import type { Diagram } from "#machines/lib/diagram.ts";
 import { type NestedStatechart, nest } from "#machines/lib/hierarchy.ts";
 import { testsOf } from "../../statecharts.ts";
 import type { Change, ChartDiff } from "../../statecharts-diff/compare.ts";
-import { eventSources } from "../../statecharts-diff/feeds.ts";
+import { eventSources } from "../../statecharts-diff/event-sources.ts";
 import { diffLines } from "../../statecharts-diff/markdown.ts";
 import { loadLifecycles, type Revision } from "../../statecharts-diff/revision.ts";
 import { graphOf } from "../graph.ts";

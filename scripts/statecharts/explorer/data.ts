@@ -57,7 +57,7 @@ export interface ExplorerData {
   readonly before?: RevisionData;
   readonly after: RevisionData;
   /** The changed files in the programs that run the statecharts. */
-  readonly changedFiles: readonly { readonly file: string; readonly charts: readonly string[] }[];
+  readonly changedFiles: readonly string[];
   /** The statecharts that differ between the revisions. */
   readonly changed: Readonly<Record<string, ChangeType>>;
 }

@@ -51,10 +51,8 @@ function App({ data, machines }: { readonly data: ExplorerData; readonly machine
         {data.changedFiles.length > 0 && (
           <details style="overflow-wrap: anywhere">
             <summary>Changed code that may feed the statecharts ({data.changedFiles.length})</summary>
-            {data.changedFiles.map(({ file, charts }) => (
-              <p key={file}>
-                {file} <small>{charts.join(", ")}</small>
-              </p>
+            {data.changedFiles.map((file) => (
+              <p key={file}>{file}</p>
             ))}
           </details>
         )}

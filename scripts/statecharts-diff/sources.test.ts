@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
-import { compareSources } from "./compare-sources.ts";
-import { eventSources } from "./feeds.ts";
-import { report } from "./report.ts";
+import { changedFiles } from "./compare-sources.ts";
+import { eventSources } from "./event-sources.ts";
 import { SourceTree } from "./source-tree.ts";
 
 const files: Readonly<Record<string, string>> = {
@@ -23,29 +22,26 @@ export const observers: Observers<typeof lampMachine, Seen> = {
 };
 
 const treeWith = (edits: typeof files = {}) => new SourceTree(new Map(Object.entries({ ...files, ...edits })));
-const reportOn = (edits: typeof files) => report([], "main", compareSources(treeWith(), treeWith(edits), ["lamp"]));
+const changesIn = (edits: typeof files) => changedFiles(treeWith(), treeWith(edits));
 
 test.each([
-  ["controllers/lamp/observe.ts", "`observers` | lamp |  |"],
-  ["api/limits.ts", "`limit` | lamp |  |"],
-  ["machines/lib/persist.ts", "`stored` | lamp |  |"],
-  ["controllers/lamp/seen.ts", "`see` |  | lamp |"],
-  ["controllers/lamp/new.ts", "`added` |  | lamp |"],
-  ["controllers/pool/plan.ts", "`plan` |  | any, through shared objects |"],
-])("names a change to %s and the statecharts that it feeds", (file, row) => {
-  const text = reportOn({ [file]: files[file]?.replace("1", "2") ?? "export const added = 1;" });
-  expect(text).toContain(`| \`${file}\` | ${row}`);
-  expect(text).not.toContain("No statechart differs");
+  "controllers/lamp/observe.ts",
+  "api/limits.ts",
+  "machines/lib/persist.ts",
+  "controllers/lamp/new.ts",
+  "controllers/pool/plan.ts",
+])("notices a change to %s", (file) => {
+  expect(changesIn({ [file]: files[file]?.replace("1", "2") ?? "export const added = 1;" })).toEqual([file]);
 });
 
 test("reports an import that now resolves to other code", () => {
   const file = "controllers/lamp/observe.ts";
-  expect(reportOn({ [file]: files[file]?.replace("{ limit }", "{ max as limit }") ?? "" })).toContain("`(imports)`");
+  expect(changesIn({ [file]: files[file]?.replace("{ limit }", "{ max as limit }") ?? "" })).toEqual([file]);
 });
 
 test("ignores comments, types, formatting and programs that run no statechart", () => {
   const limits = "export type Limit = number;\n/** Why. */\nexport const limit: Limit =\n  1;";
-  expect(reportOn({ "api/limits.ts": limits, "cli/main.ts": "" })).toBe("No statechart differs from main.\n");
+  expect(changesIn({ "api/limits.ts": limits, "cli/main.ts": "" })).toEqual([]);
 });
 
 test("finds the observer or the sender of each event", () => {

@@ -1,16 +1,8 @@
-/** Derives from the source which code feeds each statechart, and which code reports or sends each event. */
+/** Derives from the source which code reports or sends each event. */
 import { dirname } from "node:path";
 import { type ESTree, parseSync, Visitor } from "rolldown/utils";
 import type { SourceLocation } from "./code.ts";
 import type { Declaration, SourceTree } from "./source-tree.ts";
-
-/** The statecharts that depend on a file. Both lists are empty for a planner that runs beside the statecharts. */
-export interface Feed {
-  /** The file is imported, directly or indirectly, by these statecharts or by code that names their machines or events. */
-  readonly feeds: readonly string[];
-  /** The file is only in the same component as such code, and can reach these statecharts through arguments. */
-  readonly mayFeed: readonly string[];
-}
 
 export interface EventSource extends SourceLocation {
   readonly role: "Observer" | "Sender";
@@ -29,34 +21,8 @@ function driversOf({ files }: SourceTree, chart: string): string[] {
     .filter((file) => file !== "machines/index.ts");
 }
 
-/** Lists every file of the programs that run a statechart. A file that is absent cannot run in those programs. */
-export function feedsOf(tree: SourceTree, charts: readonly string[]): Map<string, Feed> {
-  const all = [...tree.files.keys()];
-  /** Returns the code of the folders that contain the files, at a given depth. */
-  const around = (files: readonly string[], depth: number) => {
-    const folders = [...new Set(files.map((file) => folderOf(file, depth)))];
-    return tree.withImports(all.filter((file) => folders.some((folder) => file.startsWith(folder))));
-  };
-  const reach = charts.map((chart) => {
-    const drivers = driversOf(tree, chart);
-    const component = around(
-      drivers.filter((file) => !file.startsWith("machines/")),
-      2,
-    );
-    return { chart, drivers, imported: tree.withImports(drivers), component };
-  });
-  const programs = around(["machines/index.ts", ...reach.flatMap(({ drivers }) => drivers)], 1);
-  return new Map(
-    Array.from(programs, (file) => {
-      const feeds = reach.filter(({ imported }) => imported.has(file)).map(({ chart }) => chart);
-      const nearby = reach.filter(({ component }) => component.has(file)).map(({ chart }) => chart);
-      return [file, { feeds, mayFeed: nearby.filter((chart) => !feeds.includes(chart)) }];
-    }),
-  );
-}
-
 /** Returns the tables that are annotated as `Observers` of a statechart, and the tables that they spread. */
-export function observerTables(tree: SourceTree, chart: string): Declaration[] {
+function observerTables(tree: SourceTree, chart: string): Declaration[] {
   const annotation = new RegExp(`Observers<\\s*typeof ${camelCase(chart)}Machine\\b`);
   const tables = [...tree.files]
     .flatMap(([file, text]) => (annotation.test(text) ? tree.declarationsOf(file) : []))
