@@ -295,7 +295,7 @@ test("the times in an example never go backwards, and an event that only one rev
 
 test("does not descend into a machine that an action refers to", () => {
   const text = reportOn(["volts > volts", "volts > volts && machine.states && [machine]"]);
-  expect(headings(text)).toEqual(["Changed function `isAbove`"]);
+  expect(headings(text)).toEqual(["Changed transition `PRESS [isAbove]` in `Off`: the guard"]);
   const guard = load(root)[0]?.transitions.find((each) => each.guard === "isAbove")?.guardCall?.code;
   expect(Array.from(guard?.uses.values() ?? [], ({ label }) => label)).toEqual([
     "{ Off: the state light.Off, On: the state light.On, Broken: the state light.Broken }",
@@ -311,6 +311,8 @@ test("draws only the neighborhood of a change", () => {
 test("ignores renamed variables and helpers, but not a renamed helper that also changed", () => {
   const renames: Edit[] = [
     ["next", "successor"],
+    ["as moves", "as updates"],
+    ["(moves.", "(updates."],
     ["(uses: number)", "(total: number)"],
     ["uses >= limits", "total >= limits"],
   ];

@@ -112,9 +112,15 @@ function title(change: Change): string {
 }
 
 function subject({ kind, name, transitions, code }: Change): string {
+  const users = transitions.map(latest);
+  // A guard's own condition is part of its transitions.
+  if (code !== undefined && users.length > 0 && users.every(({ guardCall }) => guardCall?.code === code.after)) {
+    const names = new Set(users.map(({ event, guard }) => `${event} [${guard}]`));
+    return `transition ${codeList([...names])} in ${codeList([...new Set(users.map(({ from }) => from))])}: the guard`;
+  }
   if (code !== undefined) return `${code.after.source === undefined ? "value" : "function"} ${inlineCode(code.name)}`;
   if (kind === "event order") return `order of events in ${inlineCode(name)}`;
-  const states = transitions.map((pair) => latest(pair).from);
+  const states = users.map(({ from }) => from);
   return `${kind} ${inlineCode(name)}${states.length === 0 ? "" : ` in ${codeList(states)}`}`;
 }
 
