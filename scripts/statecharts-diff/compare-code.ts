@@ -28,7 +28,7 @@ export function compareCode(root: CodeChange, labelIsReported: boolean): CodeCha
     if (!isReported && before.normalized !== after.normalized && !isRenamed(before, after))
       changes.push({ name, before, after, usedIn });
     for (const [key, used] of after.uses) {
-      const old = before.uses.get(key);
+      const old = partnerIn(before, key, used);
       // An anonymous function inside a value, such as the argument of `emit`, goes by the name of the value.
       const usedName = after.source === undefined ? name : key;
       if (old === undefined) continue;
@@ -39,6 +39,11 @@ export function compareCode(root: CodeChange, labelIsReported: boolean): CodeCha
   return changes;
 }
 
+/** Finds the earlier version of used code by the name that refers to it, or else by the function's own name. */
+function partnerIn({ uses }: Code, reference: string, { name }: Code): Code | undefined {
+  return uses.get(reference) ?? uses.values().find((each) => name !== undefined && each.name === name);
+}
+
 /**
  * Whether two versions differ at most in the names of variables. A new name must refer to the same code as the old name.
  * @param assumed the pairs that are being compared, because functions can be recursive
@@ -46,15 +51,18 @@ export function compareCode(root: CodeChange, labelIsReported: boolean): CodeCha
 function isRenamed(before: Code, after: Code, assumed = new Map<Code, Code>()): boolean {
   if (assumed.get(before) === after) return true;
   if (before.uses.size !== after.uses.size || shapeOf(before) !== shapeOf(after)) return false;
-  const [old, path] = [[...before.uses], new Map(assumed).set(before, after)];
+  const [old, path] = [[...before.uses.values()], new Map(assumed).set(before, after)];
   return [...after.uses].every(([name, used], index) => {
-    const [oldName, oldUsed = used] = old[index] ?? [];
+    const oldUsed = old[index] ?? used;
     // The caller compares the code that the outermost function still uses under the same name.
-    return (assumed.size === 0 && name === oldName) || isRenamed(oldUsed, used, path);
+    return (assumed.size === 0 && partnerIn(before, name, used) === oldUsed) || isRenamed(oldUsed, used, path);
   });
 }
 
 function shapeOf({ normalized, source, uses }: Code): string {
-  const variables = new Set(Array.from(uses.keys(), (path) => path.replace(/\..*/, "")));
-  return source === undefined ? normalized : withoutNames(normalized, [...variables]);
+  if (source === undefined) return normalized;
+  // `updates.fail` counts as one variable, so that it equals a named import of `fail`.
+  const variableOf = (path: string) => path.replaceAll(".", "$");
+  const text = uses.keys().reduce((result, path) => result.replaceAll(path, variableOf), normalized);
+  return withoutNames(text, Array.from(uses.keys(), variableOf));
 }
