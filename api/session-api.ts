@@ -15,7 +15,6 @@ export type { SessionFile } from "./sessions/files.ts";
 export type {
   ClientMessage,
   ServerMessage,
-  SessionEvent,
   SessionFailure,
   SessionOperation,
   SessionResult,

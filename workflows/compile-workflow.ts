@@ -23,7 +23,7 @@ import { stepKind } from "./steps/kinds.ts";
 import type { Uses } from "./uses.ts";
 
 export { compileAction, compilingAction } from "./compile-action.ts";
-export type { ActionPlan, Compiled, JobPlan, StepPlan, Where, WorkflowPlan } from "./plan.ts";
+export type { Compiled, JobPlan, Where, WorkflowPlan } from "./plan.ts";
 
 /** The maximum number of jobs in a workflow. */
 export const maxJobs = boundOf(WorkflowSpec.properties.jobs);

@@ -301,10 +301,6 @@ export const chainOf = ({ work }: Pick<JobPlan, "work">): StepsWork | undefined 
 export const callOf = ({ work }: Pick<JobPlan, "work">): WorkflowWork | undefined =>
   work.kind === "workflow" ? work : undefined;
 
-/** Returns the work of a step that uses an Action. */
-export const actionOf = ({ work }: Pick<StepPlan, "work">): ActionWork | undefined =>
-  work.kind === "action" ? work : undefined;
-
 /** Returns the work of a gate step. */
 export const gateOf = ({ work }: Pick<StepPlan, "work">): GateWork | undefined =>
   work.kind === "gate" ? work : undefined;

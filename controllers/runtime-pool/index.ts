@@ -1,3 +1,3 @@
 export { createRuntimePool } from "./controller.ts";
 export type { ClusterSettings } from "./on-cluster.ts";
-export { type PoolSettings, podTemplate } from "./pod-template.ts";
+export type { PoolSettings } from "./pod-template.ts";

@@ -1,4 +1,1 @@
-export { createScheduler, type Scheduler, type SchedulerDeps } from "./controller.ts";
-export type { Filter, Plugins, Refusal, Score, Verdict } from "./framework.ts";
-export type { SchedulerMetrics } from "./metrics.ts";
-export { defaultPlugins } from "./plugins.ts";
+export { createScheduler, type Scheduler } from "./controller.ts";

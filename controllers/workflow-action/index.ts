@@ -1,4 +1,4 @@
-export { type Answer, type Answering, createAnswering } from "./answer.ts";
+export { type Answer, createAnswering } from "./answer.ts";
 export { type ActionSettings, createWorkflowActionController } from "./controller.ts";
 export { isTarget, needsArchive, rejectionOf } from "./rejection.ts";
 export { stamp } from "./stamp.ts";

@@ -1,2 +1,1 @@
-export { createReplicaSetController, type ReplicaSetController, type ReplicaSetControllerDeps } from "./controller.ts";
-export { deletionCostAnnotation } from "./rank.ts";
+export { createReplicaSetController } from "./controller.ts";

@@ -1,4 +1,4 @@
-import { type SnapshotFrom, setup } from "xstate";
+import { setup } from "xstate";
 import type { Cause } from "#api/causes.ts";
 import { setCondition } from "#api/conditions.ts";
 import { WorkflowActionStatus, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
@@ -356,8 +356,6 @@ export const workflowActionMachine = setup({
     },
   },
 });
-
-export type WorkflowActionSnapshot = SnapshotFrom<typeof workflowActionMachine>;
 
 /** Converts between the statechart's state and the stored status. A WorkflowAction without a status is new. */
 export const { restore: restoreWorkflowAction, toStatus: workflowActionStatus } = stored(

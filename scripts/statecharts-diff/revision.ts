@@ -22,7 +22,6 @@ import { CodeReader } from "./code.ts";
 import { SourceTree } from "./source-tree.ts";
 import { readStatechart, type Samples, type Statechart, sourceKey } from "./statechart.ts";
 
-export type { SourceLocation } from "./code.ts";
 export type { Statechart };
 
 export interface Revision {

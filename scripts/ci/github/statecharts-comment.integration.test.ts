@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
+import { optionalProgram } from "#test/support/system-programs.ts";
 
 const [step] = parse(
   readFileSync(join(import.meta.dirname, "../../../.github/workflows/statecharts-comment.yml"), "utf8"),
@@ -74,7 +75,7 @@ const cases: Record<string, Scenario & { readonly status?: number; readonly want
 };
 
 // GitHub's runners have jq, but contributors do not need it.
-test.skipIf(spawnSync("jq", ["--version"]).status !== 0).each(Object.entries(cases))("%s", (_, scenario) => {
+test.runIf(optionalProgram("jq")).each(Object.entries(cases))("%s", (_, scenario) => {
   const { status = 0, want } = scenario;
   expect(post(scenario)).toEqual({ status, ...(want && { written: expect.stringMatching(want) }) });
 });
