@@ -25,7 +25,7 @@ describe.runIf(ownCluster)("a cluster without a registry", () => {
   beforeAll(async () => {
     shell = await PageShell.open({ kind: join(root, "test/cluster/kind-substitute.sh") }, {});
     await shell.run(script("install-cluster.sh", "prepare-single-node"));
-    await shell.run(`ln -s '${root}'/{bin,node_modules,scripts} .`);
+    await shell.run(`ln -s '${root}'/{bin,scripts} .`);
     namespace = (await testNamespace("kind")).name;
   });
 
