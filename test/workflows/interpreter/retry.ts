@@ -2,7 +2,7 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Program } from "../generator/program.ts";
 import type { RetrySpec } from "../generator/retry.ts";
-import { holds, tryEvaluate } from "./expressions.ts";
+import { hasStatusFunction, holds, tryEvaluate } from "./expressions.ts";
 import { jobStatus } from "./jobs.ts";
 import { downloadsOf } from "./script.ts";
 import {
@@ -38,20 +38,19 @@ export function applyRetry(
     ids.filter((id) => dependenciesOf(workflow, id).some((need) => others.includes(need)));
 
   const isWanted = (id: string) => holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
+  const mustSucceed = (id: string) => (hasStatusFunction(specOf(id).if) ? [] : dependenciesOf(workflow, id));
   const isExcluded = (id: string) =>
-    resultOf(id).phase === "Skipped" &&
-    ![id, ...dependenciesOf(workflow, id)].map(resultOf).some(isUnfinished) &&
-    !isWanted(id);
+    resultOf(id).phase === "Skipped" && ![id, ...mustSucceed(id)].map(resultOf).some(isUnfinished) && !isWanted(id);
   const candidates = ids.filter((id) => !isExcluded(id));
 
   const changedInputs = Object.keys(inputs).filter((name) => inputs[name] !== old.inputs[name]);
   next.hasChangedInputs = old.hasChangedInputs || changedInputs.length > 0;
   const usesChange = (...parts: unknown[]) =>
     changedInputs.some((name) => JSON.stringify(parts).includes(`inputs.${name}`));
-  const changed = candidates.filter((id) =>
+  const changed = ids.filter((id) =>
     usesChange({ ...specOf(id), strategy: undefined }, !specOf(id).uses && workflow.env),
   );
-  const recomputed = candidates.filter((id) => usesChange(specOf(id).strategy));
+  const recomputed = ids.filter((id) => usesChange(specOf(id).strategy));
   const gated = ids.filter((id) => {
     if (resultOf(id).phase === "Skipped" || !hasGate(program, specOf(id))) return false;
     const causes = [...changed, ...recomputed.filter((other) => other !== id)];
