@@ -41,6 +41,11 @@ export class Timeline {
     return this.after(this.drawLatency(requests));
   }
 
+  /** Chooses the items that have finished when their work is interrupted. */
+  drawFinished<T>(items: readonly T[]): T[] {
+    return items.filter(() => this.#dice.chance(0.3));
+  }
+
   drawLatency(requests: number): number {
     return this.#dice.withMean(requests * this.#latencyMs);
   }

@@ -85,8 +85,8 @@ function* runBatch({ run, key, isCancelled }: Instance, batch: JobBatch, env: St
   run.applied.add(isContinued ? "Retry: continues a Batch" : "job: runs a Batch");
   if (!isContinued) run.executions.push(env.SAW ?? "");
   yield anyOf(isCancelled, run.time.latency(20));
-  if (isCancelled()) return { phase: "Cancelled", hasBatch: true };
-  const failed = items.filter(failsAlways).length;
-  const outputs = { succeeded: `${items.length - failed}`, failed: `${failed}` };
-  return { phase: failed > 0 ? "Failed" : "Succeeded", outputs, hasBatch: true };
+  const finished = isCancelled() ? run.time.drawFinished(items) : items;
+  const failed = finished.filter(failsAlways).length;
+  const outputs = { succeeded: `${finished.length - failed}`, failed: `${failed}` };
+  return { phase: isCancelled() ? "Cancelled" : failed > 0 ? "Failed" : "Succeeded", outputs, hasBatch: true };
 }
