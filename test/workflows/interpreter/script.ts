@@ -22,6 +22,7 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
     yield time.latency();
     if (isCancelled()) return { phase: "Cancelled" };
     const { program, outputs, variables, artifacts } = readScript(text, env, { runUid: "", attempt });
+    Object.assign(workspace.variables, variables);
     const { saw = "" } = outputs;
     executions.push(describeExecution(saw, downloads));
     const hasExited = time.after(program.durationMs + time.drawLatency(0.3));
@@ -32,7 +33,6 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
     if (phase === "Failed" && !hasExited()) applied.add("step: times out");
     yield time.latency();
     if (phase !== "Failed" || attempt >= (step.retry?.attempts ?? 1)) {
-      Object.assign(workspace.variables, variables);
       if (phase === "Succeeded") for (const name of artifacts) workspace.artifacts[name] = saw;
       return { phase, outputs };
     }
