@@ -5,15 +5,8 @@ import { workflowRuns } from "#api/resources.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { answersWithoutTarget, createAnswering, isTarget, stamp } from "#controllers/workflow-action/index.ts";
 import { orNothing } from "#kube/or-nothing.ts";
+import type { Inbox } from "../run/context.ts";
 import { inOrder } from "./apply.ts";
-
-/** The WorkflowActions that one run has to process. */
-export interface Inbox {
-  /** The actions to apply, in order. They were pending when read from the API server, and are not recorded. */
-  readonly pending: readonly WorkflowAction[];
-  /** The UIDs of recorded actions that no longer need a record. */
-  readonly reported: readonly string[];
-}
 
 /** The part of the workflow controller that handles WorkflowAction objects. */
 export interface ActionInbox {

@@ -2,12 +2,12 @@ import type { Batch } from "#api/kinds/batch.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
+import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import type { InputValue } from "#workflows/inputs.ts";
 import type { Compiled, RunValues, WorkflowPlan } from "#workflows/plan.ts";
 import { runValues } from "#workflows/values.ts";
-import type { Inbox } from "../actions/inbox.ts";
 import type { GroupEvents } from "../concurrency/groups.ts";
 
 /**
@@ -37,6 +37,14 @@ export type Source =
   | { readonly kind: "unavailable"; readonly error: unknown }
   /** The run has ended, so its graph is no longer needed. */
   | { readonly kind: "ended" };
+
+/** The WorkflowActions that one run has to process. */
+export interface Inbox {
+  /** The actions to apply, in order. They were pending when read from the API server, and are not recorded. */
+  readonly pending: readonly WorkflowAction[];
+  /** The UIDs of recorded actions that no longer need a record. */
+  readonly reported: readonly string[];
+}
 
 /** Everything that the controller has read for one reconcile of a WorkflowRun. */
 export interface ObservedState {
