@@ -3,7 +3,7 @@ import type { Dice } from "#test/simulation/dice.ts";
 import type { AttemptOutcome, JobOutcome } from "../facts.ts";
 import type { Attempt, Scenario } from "../scenario.ts";
 import { defaultOutputs, mayApprove } from "./gate.ts";
-import { runWorkflow } from "./jobs.ts";
+import { hasCleanupJobsLeft, runWorkflow } from "./jobs.ts";
 import { applyRetry } from "./retry.ts";
 import {
   canStartWork,
@@ -83,15 +83,21 @@ function runAttempt(environment: Environment, stored: StoredRun, { actions = [] 
       applied.add(`run: ${action}`);
       if (action === "Resume") resume();
       if (action === "Suspend") isSuspended = true;
+      if (action === "Stop" && !run.isStopping() && timeout) time.spawn(observeTimeout());
       if (action === "Stop") shutdown ??= "Stopped";
       if (action === "Terminate") shutdown = "Terminated";
     }
+  }
+  let keepsStopReason = false;
+  function* observeTimeout(): Task {
+    yield hasTimedOut;
+    keepsStopReason = !hasCleanupJobsLeft(run);
   }
   let outcome: AttemptOutcome = { phase: "Stuck" };
   function* main(): Task {
     const { phase, outputs } = yield* runWorkflow(run);
     yield canStartWork(run);
-    const reason = hasTimedOut() && !run.isTerminated() ? "TimedOut" : shutdown;
+    const reason = hasTimedOut() && !run.isTerminated() && !keepsStopReason ? "TimedOut" : shutdown;
     applied.add(`run: ends as ${reason ?? phase}`);
     outcome = {
       phase: reason ? "Failed" : phase,

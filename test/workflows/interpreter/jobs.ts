@@ -54,6 +54,15 @@ export function jobStatus(
   };
 }
 
+/** Reports whether a stopped run still has a called Workflow, or a job that its condition may keep running. */
+export function hasCleanupJobsLeft(run: RunState): boolean {
+  return Object.entries(run.workflow.jobs).some(([id, job]) => {
+    if (run.jobs.has(id)) return false;
+    if (!needsOf(job).every((need) => run.jobs.has(need))) return hasStatusFunction(job.if);
+    return job.uses !== undefined || holds(job.if, runContexts(run), jobStatus(run, id, true));
+  });
+}
+
 function* runJob(run: RunState, id: string, job: JobSpec): Task<JobResult> {
   yield () => needsOf(job).every((need) => run.jobs.has(need));
   const contexts = runContexts(run);
