@@ -30,7 +30,10 @@ export function* runWorkflow(state: RunState): Task<JobResult> {
   yield anyOf(member.hasTurn, run.isStopping);
   const hasTurn = member.hasTurn();
   function* finish(id: string, job: JobSpec): Task {
-    if (!jobs.has(id)) jobs.set(id, hasTurn ? yield* runJob(run, id, job) : interrupted);
+    if (jobs.has(id)) return;
+    const lastAttempt = run.attempts.get(id);
+    if (lastAttempt !== undefined) run.attempts.set(id, lastAttempt + 1);
+    jobs.set(id, hasTurn ? yield* runJob(run, id, job) : interrupted);
   }
   yield allOf(...Object.entries(workflow.jobs).map(([id, job]) => time.spawn(finish(id, job))));
   member.leave();
@@ -78,7 +81,7 @@ function* runJob(run: RunState, id: string, job: JobSpec): Task<JobResult> {
   if (isCancelled()) return { phase: "Skipped", isInterrupted: runsNormally || ignoresCondition };
   if (!run.isStopping() && !runsNormally) return { phase: "Skipped" };
   if (run.isStopping()) run.applied.add(`job: cleans up after ${run.hasTimedOut() ? "the run's timeout" : "a Stop"}`);
-  const firstAttempt = (run.attempts.get(id) ?? 0) + 1;
+  const firstAttempt = run.attempts.get(id) ?? 1;
   const countAttempt = (failures: number) => {
     run.attempts.set(id, Math.max(run.attempts.get(id) ?? 0, firstAttempt + failures));
     return firstAttempt + failures;
