@@ -161,6 +161,7 @@ const rank = ({ phase }: JobStatus): number => (hasEnded(phase) ? ranks.length :
 function checkStory(seen: readonly WorkflowRunStatus[]): void {
   for (const [index, after] of seen.entries()) {
     const before = seen[index - 1];
+    expect(JSON.stringify(after), "an empty field wastes the status budget").not.toMatch(/"\w+":(\[\]|\{\})/);
     if (before?.jobs === undefined) continue;
     expect(after.attempt).toBeGreaterThanOrEqual(before.attempt ?? 1);
     for (const [id, old] of Object.entries(before.jobs)) {
@@ -194,6 +195,8 @@ async function retry(story: Story, spec: Jobs): Promise<boolean> {
     return false;
   }
   expect(answer).toMatchObject({ phase: "Succeeded" });
+  for (const [id, rerun] of chosen.set)
+    if (rerun === "all" && chosen.set.size <= 2) expect(answer.message, "the result names the jobs").toContain(id);
   const opened = story.seen.slice(seen).find(({ attempt }) => attempt === (before.attempt ?? 1) + 1);
   for (const field of ["completionTime", "reason", "message", "shutdown", "suspended"])
     expect(opened).not.toHaveProperty(field);

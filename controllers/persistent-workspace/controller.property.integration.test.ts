@@ -1,0 +1,122 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { labels } from "#api/labels.ts";
+import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { podTemplate } from "#controllers/runtime-pool/pod-template.ts";
+import { controllerReference, pods, replicaSets } from "#kube/builtin.ts";
+import type { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { job, namespace } from "#test/support/action-world.ts";
+import { forAllInWorld } from "#test/support/world-property.ts";
+import { timestamp } from "#util/time.ts";
+import { createPersistentWorkspace } from "./index.ts";
+import { maxGrowthWaitMs } from "./jobs.ts";
+import { trustedAgeMs } from "./last-use.ts";
+
+const template = { spec: { containers: [{ name: "runtime", image: "x" }] } };
+const named = (name: string) => ({ name, namespace });
+const workspace = { metadata: named("files"), spec: { runtime: "bash" } };
+const start = (plane: ControlPlane) => plane.start((deps, informers) => [createPersistentWorkspace(deps, informers)]);
+const statusIn = async (plane: ControlPlane) => (await plane.find(persistentWorkspaces, "files"))?.status;
+
+/** Creates a Runtime with one ready Pod, which was built from `podSpec`. */
+async function createPool(plane: ControlPlane, spec: Partial<RuntimeSpec> = {}, podSpec = spec): Promise<void> {
+  const runtime = await plane.create(runtimes, { metadata: named("bash"), spec: { template, ...spec } });
+  const built = podTemplate({ ...runtime, spec: { template, ...podSpec } }, { image: "x", clusterUid: "c" });
+  const matchLabels = { [labels.runtime]: "bash" };
+  const set = await plane.create(replicaSets, {
+    metadata: { ...named("pool"), labels: matchLabels, ownerReferences: [controllerReference(runtimes, runtime)] },
+    spec: { selector: { matchLabels }, template: built },
+  });
+  const metadata = { ...built.metadata, ...named("pod"), ownerReferences: [controllerReference(replicaSets, set)] };
+  await plane.create(
+    pods,
+    { metadata, spec: built.spec },
+    { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
+  );
+}
+
+const features = fc.subarray<Partial<RuntimeSpec>>([
+  { artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } } },
+  { confinement: "Required" },
+  { secrets: ["token"] },
+]);
+
+test("a workspace waits a limited time for a Pod that has every feature of its Runtime", () =>
+  forAllInWorld(fc.tuple(features, fc.nat(2)), 20, async ([wanted, missing], { plane }) => {
+    await createPool(plane, Object.assign({}, ...wanted), Object.assign({}, ...wanted.toSpliced(missing, 1)));
+    await plane.create(persistentWorkspaces, workspace);
+    await start(plane);
+    expect((await statusIn(plane))?.phase).toBe(missing < wanted.length ? "Pending" : "Bound");
+    await plane.elapse(maxGrowthWaitMs);
+    expect((await statusIn(plane))?.phase).toBe("Bound");
+  }));
+
+const upTo = (max: number) => fc.integer({ min: 1, max });
+
+test("jobs exceed the slots of a Pod only if the pool cannot grow, or has not grown in time", () =>
+  forAllInWorld(fc.tuple(upTo(4), upTo(2), upTo(3)), 10, async ([jobs, slots, maxReplicas], { plane }) => {
+    await createPool(plane, { autoscaling: { maxReplicas }, capacity: { resources: { runs: slots } } });
+    const owner = await plane.create(workflowRuns, { metadata: named("ci"), spec: { jobs: { a: job(["one"]) } } });
+    const ownerReferences = [controllerReference(workflowRuns, owner)];
+    for (let n = 0; n < jobs; n++)
+      await plane.create(persistentWorkspaces, { ...workspace, metadata: { ...named(`job-${n}`), ownerReferences } });
+    await start(plane);
+    const bound = async () =>
+      (await plane.client.of(persistentWorkspaces).list({ namespace })).items.filter(
+        ({ status }) => status?.phase === "Bound",
+      );
+    expect(await bound()).toHaveLength(maxReplicas > 1 ? Math.min(jobs, slots) : jobs);
+    await plane.elapse(maxGrowthWaitMs);
+    expect(await bound()).toHaveLength(jobs);
+  }));
+
+test.each([{}, { mode: "DedicatedPod" as const }])(
+  "a waiting workspace with %j reports at once whether its Runtime exists",
+  (more) =>
+    forAllInWorld(fc.array(fc.boolean(), { minLength: 3 }), 2, async (history, { plane }) => {
+      await plane.create(persistentWorkspaces, { ...workspace, spec: { ...workspace.spec, ...more } });
+      await start(plane);
+      // A new dedicated workspace reports no wait while the pool reserves its Pod.
+      await plane.elapse(2000);
+      for (const exists of history) {
+        if (await plane.find(runtimes, "bash")) await plane.client.of(runtimes).delete(named("bash"));
+        if (exists)
+          await plane.create(runtimes, { metadata: named("bash"), spec: { template, isolatedPods: { max: 1 } } });
+        await plane.settle();
+        expect((await statusIn(plane))?.reason).toBe(exists ? "NoReadyRuntimePods" : "RuntimeNotFound");
+      }
+    }),
+);
+
+const uses = fc.record({
+  ageMs: fc.integer({ min: -trustedAgeMs, max: 2 * trustedAgeMs }),
+  isWatched: fc.boolean(),
+  edits: fc.nat(2),
+});
+
+test("the status reflects each edit, and the last use by the agent's clock if that time is plausible", () =>
+  forAllInWorld(uses, 12, async ({ ageMs, isWatched, edits }, { plane }) => {
+    await createPool(plane);
+    await plane.create(persistentWorkspaces, workspace);
+    await start(plane);
+    for (let n = 0; n < edits; n++) {
+      const { metadata } = await plane.client
+        .of(persistentWorkspaces)
+        .patch(named("files"), { spec: { ttlSecondsAfterUnused: 3600 + n } });
+      await plane.settle();
+      expect((await statusIn(plane))?.observedGeneration).toBe(metadata.generation);
+    }
+    const spec = { runtime: "bash", source: { inline: "true" }, workspace: { name: "files" } };
+    const run = await plane.create(runs, { metadata: named("run"), spec });
+    await plane.elapse(60_000);
+    if (!isWatched) plane.stopControllers();
+    const now = plane.clock.now();
+    await plane.client
+      .of(runs)
+      .update({ ...run, status: { phase: "Cancelled", completionTime: timestamp(now - ageMs) } }, "status");
+    if (!isWatched) await start(plane);
+    await plane.elapse(5000);
+    const isPlausible = ageMs >= 0 && (!isWatched || ageMs <= trustedAgeMs);
+    expect((await statusIn(plane))?.lastUsedTime).toBe(timestamp(isPlausible ? now - ageMs : now));
+  }));

@@ -1,0 +1,43 @@
+/** Tests what a Retry takes over from the previous attempt. */
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { batches, runs, runtimes } from "#api/resources.ts";
+import { job, namespace, step } from "#test/support/action-world.ts";
+import { artifactOf, forAllInWorld } from "#test/support/world-property.ts";
+
+test("a Retry is rejected only if it needs an artifact that was deleted and is not produced again", () =>
+  forAllInWorld(fc.tuple(fc.boolean(), fc.boolean()), 10, async ([isDeleted, producesAgain], world) => {
+    await world.start();
+    const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } };
+    await world.plane.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { artifactStore } });
+    const steps = [{ ...step("one"), artifacts: [{ from: "jobs.build.artifacts.dist", path: "dist" }] }];
+    await world.run("ci", { build: job(["one"]), test: job([], { needs: ["build"], steps }) });
+    const { metadata } = (await world.child("ci", "build", "one")) ?? expect.unreachable();
+    await world.finish("ci", "build", "one", "Succeeded", { artifactRefs: [artifactOf(metadata.uid)] });
+    await world.finish("ci", "test", "one", "Failed");
+    if (isDeleted) await world.plane.client.of(runs).delete(metadata);
+    await world.plane.settle();
+    const retry = producesAgain ? { nodeFieldSelector: "name=build", restartSuccessful: true } : {};
+    expect((await world.ask("ci", "Retry", { retry })).phase).toBe(
+      isDeleted && !producesAgain ? "Failed" : "Succeeded",
+    );
+  }));
+
+const batchEnds = fc.record({ failed: fc.nat(2), cancel: fc.boolean(), failedItems: fc.boolean() });
+
+test("a job reports the failed items of its Batch, and a Retry of those items continues a Batch that nobody cancelled", () =>
+  forAllInWorld(batchEnds, 16, async ({ failed, cancel, failedItems }, world) => {
+    const client = (await world.start()).plane.client.of(batches);
+    await world.run("ci", { a: { "runs-on": "bash", batch: { completions: 3, run: "true" } } });
+    const jobStatus = async () => (await world.status("ci")).jobs?.a;
+    const batch = { name: (await jobStatus())?.batchName ?? "", namespace };
+    if (cancel) await client.patch(batch, { spec: { cancel } });
+    for (const phase of ["Running", "Stopping", cancel ? "Cancelled" : "Failed"])
+      await client.patch(batch, { status: { phase, failed, succeeded: 1 } }, { subresource: "status" });
+    await world.plane.settle();
+    expect(await jobStatus()).toMatchObject({ phase: "Failed", outputs: { failed: `${failed}`, succeeded: "1" } });
+    expect((await jobStatus())?.message?.includes("krt batch results")).toBe(failed > 0);
+    await world.ask("ci", "Retry", { retry: { failedItems } });
+    await world.plane.elapse(100);
+    expect((await jobStatus())?.batchName === batch.name).toBe(failedItems && !cancel);
+  }));

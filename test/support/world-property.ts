@@ -1,0 +1,55 @@
+import fc from "fast-check";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import { type ApiRequest, StatusError, type Transport } from "#kube/transport.ts";
+import { ActionWorld } from "./action-world.ts";
+
+/** Checks a property with a new, empty API server for each generated value. The property starts the controllers that it needs. */
+export function forAllInWorld<T>(
+  values: fc.Arbitrary<T>,
+  numRuns: number,
+  check: (value: T, world: ActionWorld) => Promise<void>,
+): Promise<void> {
+  const property = fc.asyncProperty(values, async (value) => {
+    const world = new ActionWorld();
+    try {
+      await check(value, world);
+    } finally {
+      world.stop();
+    }
+  });
+  return fc.assert(property, { numRuns, unbiased: true });
+}
+
+/** Returns an artifact that the Run with the given UID has stored. */
+export const artifactOf = (runUid: string): ArtifactRef => ({
+  name: "dist",
+  driver: "Filesystem",
+  type: "File",
+  location: { filesystem: { path: `runs/${runUid}/artifacts/dist`, volumeClaimName: "artifacts" } },
+  sizeBytes: 1,
+  digest: `sha256:${"0".repeat(64)}`,
+  createdAt: "2026-01-01T00:00:00Z",
+});
+
+const codes = { Forbidden: 403, NotFound: 404, Conflict: 409, Invalid: 422, InternalError: 500 };
+
+export const apiErrors: fc.Arbitrary<StatusError> = fc.constantFrom(
+  ...Object.entries(codes).map(
+    ([reason, code]) =>
+      new StatusError({ kind: "Status", apiVersion: "v1", metadata: {}, status: "Failure", reason, code }),
+  ),
+);
+
+/** Returns a transport that rejects each request for which `errorFor` returns an error. */
+export function failing(
+  transport: Transport,
+  errorFor: (request: ApiRequest) => StatusError | false | undefined,
+): Transport {
+  return {
+    ...transport,
+    request(request) {
+      const error = errorFor(request);
+      return error ? Promise.reject(error) : transport.request(request);
+    },
+  };
+}
