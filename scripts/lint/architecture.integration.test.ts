@@ -7,7 +7,7 @@ const cases: Record<string, { file: string; text: string; want: string[] }> = {
   "an import against the layer order is rejected": {
     file: "machines/run/machine.ts",
     text: 'import { x } from "#kube/reconcile.ts";',
-    want: ["machines must not import kube (#kube/reconcileObject.ts)"],
+    want: ["machines must not import kube (#kube/reconcile.ts)"],
   },
   "siblings do not import each other": {
     file: "controllers/a/b.ts",
