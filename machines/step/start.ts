@@ -11,6 +11,8 @@ export interface StepStartFacts extends IfResult, Required<CleanupFacts> {
   readonly isSuspended: boolean;
   /** The parent has to end, and is notified later in this reconcile. */
   readonly isAboutToEnd: boolean;
+  /** A later step would start. Reported only to a step with a status function whose parent is about to end. */
+  readonly hasLaterWork?: true;
   readonly isGate: boolean;
   /** The first earlier step that did not succeed. */
   readonly failedStep?: string;
@@ -26,14 +28,14 @@ const isExcludedFromCleanup = ({ stopping, checksStatus, isGate }: StepStartFact
 export const stepStartGuards = {
   ...ifGuards,
   /**
-   * The job is not running steps, the run is suspended, or the parent is about to end. In the last case, a step that would not
-   * run anyway is not held, so that a job that is effectively done keeps its own result.
+   * The job is not running steps, the run is suspended, or the parent is about to end. In the last case, steps are not held if
+   * none of them would run, so that a job that is effectively done keeps its own result.
    */
   jobIsHeldOrEnding: (_: unknown, event: StepStartFacts) =>
     (event.job.phase !== "Running" && event.job.phase !== "Stopping") ||
     (event.stopping.length > 0 && !isCleaningUp(event)) ||
     event.isSuspended ||
-    (event.isAboutToEnd && event.value === true && !isExcludedFromCleanup(event)),
+    (event.isAboutToEnd && (event.value === true || event.hasLaterWork === true) && !isExcludedFromCleanup(event)),
   /** The job is stopping, and the step is a gate or its `if` has no status function. */
   isExcludedFromCleanup: (_: unknown, event: StepStartFacts) => isExcludedFromCleanup(event),
   /** An earlier step did not succeed, and `if` has no status function. */

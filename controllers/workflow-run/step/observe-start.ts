@@ -2,6 +2,7 @@ import { requestOnceReady } from "#machines/job/cancel.ts";
 import type { StepStartFacts } from "#machines/step/start.ts";
 import { isBad } from "#machines/work/derive.ts";
 import { clip } from "#util/text.ts";
+import type { StepPlan } from "#workflows/plan.ts";
 import { stepKind } from "#workflows/steps/kinds.ts";
 import { evaluateFlag, evaluateIf, ifResult, progressOfSteps } from "../conditions.ts";
 import { jobTimeoutMs } from "../job/context.ts";
@@ -17,7 +18,10 @@ export function observeStart(context: StepContext): StepStartFacts {
   const [stopping, parent] = [stoppingAround(context), stopCause(context)];
   const { phase, reason, message = "" } = parent;
   const progress = stopping.length > 0 ? progressOfEnding(parent) : progressOfSteps(scope.steps);
-  const result = evaluateIf(step.if, () => outerValues(scope), progress);
+  const evaluate = (plan: StepPlan) => evaluateIf(plan.if, () => outerValues(scope), progress);
+  const result = evaluate(step);
+  const isEnding = isAboutToEnd(context);
+  const laterSteps = isEnding && step.if?.asksStatus ? scope.plans.slice(step.index + 1) : [];
   const failed = scope.steps.find(isBad);
   return {
     ...ifResult(step.if, result),
@@ -25,7 +29,8 @@ export function observeStart(context: StepContext): StepStartFacts {
     ...(failed && { failedStep: failed.name }),
     job: { phase, ...(reason !== undefined && { reason }), message: clip(message, shortMessage) },
     stopping,
-    isAboutToEnd: isAboutToEnd(context),
+    isAboutToEnd: isEnding,
+    ...(laterSteps.map(evaluate).some((later) => later.ok && later.holds) && { hasLaterWork: true }),
     isSuspended: context.isSuspended,
     isGate: stepKind(step.work).node === "Gate",
     now: context.now,

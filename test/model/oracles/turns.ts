@@ -172,6 +172,7 @@ const turnSeen: Decide = (_, event) => {
   if (!["Running", "Stopping"].includes(job.phase) || isOver || turn.isSuspended) return ["stays"];
   if (cleansUp(event) && (turn.isGate || !checksStatus)) return ["Skipped", job.reason, job.message];
   if (failedStep && !checksStatus) return ["Skipped", "StepFailed", `the earlier step ${failedStep} did not succeed`];
+  if (turn.isAboutToEnd && turn.hasLaterWork) return ["stays"];
   if (value === undefined) return ["Failed", "ExpressionFailed", message];
   if (!value) return ["Skipped", "ConditionNotMet", message];
   return turn.isAboutToEnd ? ["stays"] : undefined;

@@ -120,6 +120,7 @@ export const turnSamples: readonly StepStartEvent[] = [
   { ...turn, isSuspended: true },
   { ...turn, isAboutToEnd: true },
   { ...turn, isAboutToEnd: true, value: false },
+  { ...turn, isAboutToEnd: true, value: false, checksStatus: true, hasLaterWork: true },
   { ...turn, failedStep: "first", value: false },
   { ...turn, failedStep: "first", checksStatus: true },
   { ...cleanupTurn, checksStatus: true },

@@ -44,12 +44,27 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
     steps: resultsContext(Object.entries(steps)),
     job: { attempt: scope.attempt, status: jobStatus() },
   });
-  for (const step of specs) {
+  const summarize = (): StepsResult => {
+    const isFinal = Object.values(steps).some((step) => step.isFinal);
+    return { contexts: contexts(), phase: ending ?? (hasFailed() ? "Failed" : "Succeeded"), steps, isFinal };
+  };
+  const skipIfExcluded = (step: StepSpec) => {
+    const isExcluded = !holds(step.if, contexts(), status());
+    if (isExcluded) steps[required(step.id)] = { phase: "Skipped" };
+    return isExcluded;
+  };
+  for (const [index, step] of specs.entries()) {
+    // If a suspension holds only steps that will be skipped, a Stop has nothing to cancel, but the timeout keeps counting.
+    if (!canStartWork(run)() && !isEnding() && specs.slice(index).every(skipIfExcluded)) {
+      const finished = summarize();
+      yield canStartWork(run);
+      if (!scope.hasTimedOut()) return finished;
+    }
     const id = required(step.id);
     const isWanted = () => !isAborted() && holds(step.if, contexts(), status());
     const canCleanUp = () => !step.suspend && Object.values(steps).some(({ phase }) => phase !== "Skipped");
     const isSkipped = () => !isWanted() || (isEnding() && !canCleanUp());
-    yield anyOf(canStartWork(run), () => !isEnding() && isSkipped());
+    yield canStartWork(run);
     if (isSkipped()) {
       steps[id] = { phase: "Skipped" };
       continue;
@@ -65,12 +80,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
     if (result.phase === "Failed" && steps[id].isTolerated) run.applied.add("step: continue-on-error");
   }
   if (isAborted() && !run.isTerminated()) run.applied.add("step: the time for cleanup ends");
-  const isFinal = Object.values(steps).some((step) => step.isFinal);
-  const result = { contexts: contexts(), phase: ending ?? (hasFailed() ? "Failed" : "Succeeded"), steps, isFinal };
-  if (canStartWork(run)() || Object.values(steps).at(-1)?.phase !== "Skipped") return result;
-  // A suspension also holds the steps that will be skipped, and the timeout keeps counting.
-  yield canStartWork(run);
-  return scope.hasTimedOut() ? { ...result, phase: "Failed" } : result;
+  return summarize();
 }
 
 function* runStep(outer: StepScope, step: StepSpec): Task<Result> {
