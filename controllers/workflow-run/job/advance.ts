@@ -12,7 +12,7 @@ import {
   restoreJobWorkflow,
 } from "#machines/job-workflow/machine.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
-import { settle, settleWith } from "#machines/lib/settle.ts";
+import { settle } from "#machines/lib/settle.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { advanceSteps, type NestedStepEffect } from "../step/advance.ts";
 import { childKinds } from "./child-kinds.ts";
@@ -32,23 +32,26 @@ interface JobUpdate<Effect = AnyJobEffect | JoinGroup> {
 /** Advances a job without a matrix, or a matrix instance. */
 export function advanceJob(context: JobContext): JobUpdate {
   if (childKinds[context.job.work.kind] === undefined) return advanceJobWithSteps(context);
-  const { changed, snapshot, effects } = settleWith(
-    jobWorkflowMachine,
-    restoreJobWorkflow(context.jobStatus),
-    jobWorkflowObservers,
-    context,
-  );
+  const { changed, snapshot, effects } = settle({
+    machine: jobWorkflowMachine,
+    snapshot: restoreJobWorkflow(context.jobStatus),
+    observe: (current) =>
+      nextEvent(jobWorkflowMachine, current, jobWorkflowObservers, {
+        ...context,
+        jobStatus: jobWorkflowStatus(current),
+      }),
+  });
   return { status: changed ? jobWorkflowStatus(snapshot) : context.jobStatus, effects };
 }
 
 /** Advances a matrix job, but not its instances. Its effects are requests to the instances. */
 export function advanceMatrixJob(context: JobContext): JobUpdate<{ readonly request: StopRequest }> {
-  const { changed, snapshot, effects } = settleWith(
-    jobMatrixMachine,
-    restoreJobMatrix(context.jobStatus),
-    jobMatrixObservers,
-    context,
-  );
+  const { changed, snapshot, effects } = settle({
+    machine: jobMatrixMachine,
+    snapshot: restoreJobMatrix(context.jobStatus),
+    observe: (current) =>
+      nextEvent(jobMatrixMachine, current, jobMatrixObservers, { ...context, jobStatus: jobMatrixStatus(current) }),
+  });
   return { status: changed ? jobMatrixStatus(snapshot) : context.jobStatus, effects };
 }
 

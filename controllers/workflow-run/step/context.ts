@@ -8,6 +8,7 @@ import { actionScope, type ExpressionScope, jobScope, ownValues } from "./scope.
 /** The inputs for decisions about one step. */
 export interface StepContext<Work = StepPlan["work"]> extends JobContext {
   readonly step: StepPlan & { readonly work: Work };
+  /** For a script or a gate, this is the status before the step advances. Observers get the current fields as an argument. */
   readonly stepStatus: StepStatus;
   /** The step's siblings, and the values that its expressions can use. */
   readonly scope: ExpressionScope;
