@@ -80,7 +80,8 @@ async function succeed(program: "kubectl" | "helm", args: readonly string[], opt
 
 /** Applies objects or the text of a manifest, as a user would. */
 export function apply(what: string | readonly New<KubeObject>[], namespace?: string): Promise<string> {
-  const input = typeof what === "string" ? what : what.map((object) => JSON.stringify(object)).join("\n---\n");
+  // kubectl 1.32 does not accept `---` between JSON documents.
+  const input = typeof what === "string" ? what : what.map((object) => JSON.stringify(object)).join("\n");
   return kubectl(["apply", "-f", "-", ...(namespace === undefined ? [] : ["--namespace", namespace])], { input });
 }
 
