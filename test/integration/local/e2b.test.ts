@@ -3,13 +3,14 @@ import { execFile } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { encodeE2bKey } from "#api/e2b.ts";
 import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { e2bPython } from "#test/e2b/python.ts";
 import { ca, startReplica, wildcard } from "#test/e2b/replica.ts";
 import { domain, openTunnel } from "#test/e2b/tunnel.ts";
+import { dataPython } from "#test/support/data-python.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "../support/cluster.ts";
 
 const cleanup = new AsyncDisposableStack();
@@ -19,6 +20,9 @@ let env: Record<string, string> = {};
 
 beforeAll(async () => {
   python = join(await e2bPython(), "python3");
+  // smolagents sends IPython syntax and imports NumPy, so the sandboxes need the packages of the data image.
+  vi.stubEnv("PATH", `${await dataPython()}:${process.env.PATH}`);
+  cleanup.defer(() => void vi.unstubAllEnvs());
   cluster = cleanup.adopt(await TestCluster.start(), (started) => started.stop());
   await cluster.create(persistentVolumeClaims, claim);
   await cluster.create(runtimes, bashRuntime({}, "python"));
