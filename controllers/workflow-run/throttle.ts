@@ -1,14 +1,14 @@
 /**
  * Throttles the requests of wide runs, so that the steps of small runs do not queue behind them in the API server.
  *
- * A priority limiter is not enough, because the queue is not in this process: each Run that the controller creates causes
+ * Priorities alone would not shorten that queue, because it is not in this process: each Run that the controller creates causes
  * several more writes by the scheduler and an agent. The throttle therefore does two things once a small run has appeared:
  *
  * - It limits the requests in flight with additive increase and multiplicative decrease (AIMD). As in TCP Vegas, the sign of
  *   congestion is a latency well above the lowest latency.
  * - It pauses wide runs while a small run makes progress, for no longer than their requests have queued.
  *
- * Neither has an effect while the API server has spare capacity. See docs/development/architecture.md for the measurement.
+ * Neither has an effect while the API server has spare capacity. The benchmark part `huge-run` measures the result.
  */
 
 import type { Clock } from "#kube/ports.ts";
