@@ -134,7 +134,7 @@ test("an event leads to its observer", async () => {
 test("a transition leads to its source line and to its tests", async () => {
   await open("run");
   await label("TAKE_BACK").click();
-  await button(/^machines\/run\.ts:\d+$/).click();
+  await button(/^machines\/run\/machine\.ts:\d+$/).click();
   await textsOf("dialog mark").toEqual([expect.stringContaining("TAKE_BACK: {")]);
   await button("Close").click();
   await button("machines/run/machine.test.ts").click();
@@ -174,7 +174,7 @@ test("switching the revision replays the same events on the other machine", asyn
   await page.getByRole("radio", { name: "Before HEAD" }).check();
   await textsOf("output").toEqual(["Succeeded"]);
   expect(await page.locator('[data-state="Approved"]').count()).toBe(0);
-  await button(/^machines\/step-gate\.ts:\d+$/).click();
+  await button(/^machines\/step-gate\/machine\.ts:\d+$/).click();
   await textsOf("dialog li:has(mark) + li").toEqual([expect.stringContaining('target: "Succeeded"')]);
   await button("Close").click();
   await page.getByRole("radio", { name: "After working tree" }).check();
