@@ -188,12 +188,17 @@ const families: Readonly<Record<string, string>> = {
   ...{ "job-matrix": "workflow-groups", "job-workflow": "workflow-groups", "step-action": "workflow-groups" },
 };
 
+const sharedCases: Readonly<Record<string, string>> = {
+  workflow: "machines/workflow-run/machine.test.ts",
+  "workflow-groups": "machines/workflow-run/groups.test.ts",
+};
+
 const exists = (path: string): boolean => existsSync(join(import.meta.dirname, "..", path));
 
 /** Where a chart is tested, from the root of the repository. */
 export function testsOf({ name, persistence }: Lifecycle): readonly (readonly [path: string, what: string])[] {
   const family = families[name] ?? name;
-  const cases = `machines/${family}.test.ts`;
+  const cases = sharedCases[family] ?? `machines/${family}/machine.test.ts`;
   const situations = `test/model/situations/${name}.test.ts`;
   return [
     ...(exists(cases) ? ([[cases, "tests the behaviour with individual cases"]] as const) : []),
