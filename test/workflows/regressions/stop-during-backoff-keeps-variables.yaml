@@ -7,7 +7,9 @@ program:
       a:
         runs-on: bash
         steps:
-          - { id: script1, retry: { attempts: 2, backoff: 5s }, run: "sim output saw first\nsim env LEVEL set\nsim exits 3" }
+          - id: script1
+            retry: { attempts: 2, backoff: 5s }
+            run: "sim output saw first\nsim env LEVEL set\nsim exits 3"
           - { id: script2, if: always(), run: 'sim output saw cleanup,"${LEVEL}"' }
 attempts:
   - actions: [{ action: Stop, atMs: 2700 }]
