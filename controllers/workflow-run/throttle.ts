@@ -1,7 +1,7 @@
 /**
  * Throttles the requests of wide runs, so that the steps of small runs do not queue behind them in the API server.
  *
- * Priorities alone would not shorten that queue, because it is not in this process: each Run that the controller creates causes
+ * That queue is outside this process, and each Run that the controller creates causes
  * several more writes by the scheduler and an agent. The throttle therefore does two things once a small run has appeared:
  *
  * - It limits the requests in flight with additive increase and multiplicative decrease (AIMD). As in TCP Vegas, the sign of

@@ -9,6 +9,7 @@ import { checkStores, resolveArtifacts } from "#workflows/artifacts.ts";
 import { stepsOf } from "#workflows/plan.ts";
 import { stepCount } from "#workflows/run-size.ts";
 import { observeRefusal, observeTaken, type Requested } from "../children/observe.ts";
+import { deadlineOf } from "../run/context.ts";
 import { stepBytes } from "../status/budget.ts";
 import { observeStopping } from "../step/cleanup.ts";
 import { observeEnded, observeFinished, partialResult, type Sequence } from "../step/observe-end.ts";
@@ -17,7 +18,7 @@ import { stepRunners } from "../step/runners.ts";
 import { jobScope } from "../step/scope.ts";
 import { budgetOf, type JobContext, jobTimeoutMs, jobValuesOf, storedJob } from "./context.ts";
 import { needsObservers, observeStartError, queueObservers, type StartError } from "./observe-start.ts";
-import { continuedMarker, deadlineOf, retryFacts } from "./observe-stop.ts";
+import { continuedMarker, retryFacts } from "./observe-stop.ts";
 import { podOf } from "./pod.ts";
 import {
   crashIn,

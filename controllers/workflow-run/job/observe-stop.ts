@@ -80,15 +80,6 @@ export function cleanupTimeSince(start: number, { now, hasPassed }: ReconcileTim
   return now - start;
 }
 
-/** Returns the time at which a job or a step times out, or undefined if it has no timeout or has not started. */
-export function deadlineOf(
-  { startTime }: { readonly startTime?: string },
-  timeoutMs: number | undefined,
-): number | undefined {
-  const start = parseTime(startTime);
-  return timeoutMs === undefined || start === undefined ? undefined : start + timeoutMs;
-}
-
 export function retryFacts(context: JobContext): RetryFacts {
   const { job } = context;
   if (job.retry === undefined) return {};

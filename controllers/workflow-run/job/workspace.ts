@@ -72,8 +72,7 @@ export function whyUnavailable(found: Found<PersistentWorkspace>): string | unde
 }
 
 /** Returns how a service has exited, if it keeps crashing in the Pod of the workspace. */
-export const crashIn = (found: Found<PersistentWorkspace>): string | undefined =>
-  found.kind === "owned" ? serviceCrash(found.object.status) : undefined;
+export const crashIn = (found: Found<PersistentWorkspace>): string | undefined => serviceCrash(ifOwned(found)?.status);
 
 /** Returns why a job that has no files yet needs another workspace. Its workspace can be older than a Runtime that isolates jobs. */
 export function whyReplaced(context: JobContext, found: Found<PersistentWorkspace>): string | undefined {

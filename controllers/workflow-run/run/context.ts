@@ -5,6 +5,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
+import { parseTime } from "#util/time.ts";
 import type { InputValue } from "#workflows/inputs.ts";
 import type { Compiled, RunValues, WorkflowPlan } from "#workflows/plan.ts";
 import { runValues } from "#workflows/values.ts";
@@ -101,3 +102,12 @@ export const ifOwned = <T>(found: Found<T> | undefined): T | undefined =>
 
 export const allOwned = <T>(children: ReadonlyMap<string, Found<T>> | undefined): T[] =>
   [...(children?.values() ?? [])].flatMap((found) => ifOwned(found) ?? []);
+
+/** Returns the time at which a run, a job or a step times out, or undefined if it has no timeout or has not started. */
+export function deadlineOf(
+  { startTime }: { readonly startTime?: string },
+  timeoutMs: number | undefined,
+): number | undefined {
+  const start = parseTime(startTime);
+  return timeoutMs === undefined || start === undefined ? undefined : start + timeoutMs;
+}

@@ -5,13 +5,12 @@ import { sumOfJobs } from "#machines/work/derive.ts";
 import { restoreWorkflowRun, type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import type { Shutdown, WorkflowRunFields } from "#machines/workflow-run/status.ts";
 import { parseDuration } from "#util/duration.ts";
-import { parseTime } from "#util/time.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
 import { jobValues } from "#workflows/values.ts";
 import { whySuperseded } from "../concurrency/memberships.ts";
-import { allOwned, planIn, type RunContext, valuesOf } from "./context.ts";
+import { allOwned, deadlineOf, planIn, type RunContext, valuesOf } from "./context.ts";
 import { isNeededBy, jobIn } from "./family.ts";
 
 /**
@@ -44,7 +43,7 @@ export const endingObservers: Observers<typeof workflowRunMachine, RunContext> =
   },
   TIME_OUT(context, status) {
     const { run, now, hasPassed } = context;
-    if (!hasPassed(deadlineOf(context, status))) return undefined;
+    if (!hasPassed(deadlineOf(status, parseDuration(run.spec.timeout)))) return undefined;
     return { message: `the run took longer than ${run.spec.timeout}`, now };
   },
 };
@@ -146,11 +145,6 @@ function readOutputs<Result>(
 function displayNameOf(context: RunContext) {
   const runName = planIn(context.source)?.runName;
   return runName && evaluateTemplate(runName, { ...valuesOf(context) });
-}
-
-function deadlineOf({ run }: RunContext, { startTime }: WorkflowRunFields): number | undefined {
-  const [timeout, start] = [parseDuration(run.spec.timeout), parseTime(startTime)];
-  return timeout === undefined || start === undefined ? undefined : start + timeout;
 }
 
 function specShutdown(shutdown: Shutdown, { run, honorsDeprecated, now }: RunContext, status: WorkflowRunFields) {

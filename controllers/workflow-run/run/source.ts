@@ -30,7 +30,7 @@ import { readSnapshot, type Snapshot, snapshotOf } from "#workflows/snapshot.ts"
 import { asSubmitted } from "#workflows/submitted.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { runValues } from "#workflows/values.ts";
-import type { Source } from "./context.ts";
+import { planIn, type Source } from "./context.ts";
 import { ownerOf } from "./family.ts";
 import { assignRunNumber } from "./run-number.ts";
 
@@ -178,7 +178,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
       const source = await (snapshot
         ? frozen(run, run, snapshot)
         : jobs && compile(run, { jobs }, templatesIn(nothing)));
-      return source?.kind === "plan" && source.compiled.ok ? source.compiled.plan : undefined;
+      return source && planIn(source);
     },
     forget(uid) {
       compiled.delete(uid);
