@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
-import { labels } from "#api/labels.ts";
+import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { podTemplate } from "#controllers/runtime-pool/pod-template.ts";
 import { controllerReference, pods, replicaSets } from "#kube/builtin.ts";
 import type { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { job, namespace } from "#test/support/action-world.ts";
-import { forAllInWorld } from "#test/support/world-property.ts";
+import { forAllInWorld, stallWatches } from "#test/support/world-property.ts";
 import { timestamp } from "#util/time.ts";
 import { createPersistentWorkspace } from "./index.ts";
 import { maxGrowthWaitMs } from "./jobs.ts";
@@ -55,7 +55,7 @@ test("a workspace waits a limited time for a Pod that has every feature of its R
 const upTo = (max: number) => fc.integer({ min: 1, max });
 
 test("jobs exceed the slots of a Pod only if the pool cannot grow, or has not grown in time", () =>
-  forAllInWorld(fc.tuple(upTo(4), upTo(2), upTo(3)), 10, async ([jobs, slots, maxReplicas], { plane }) => {
+  forAllInWorld(fc.tuple(upTo(4), upTo(2), upTo(3)), 20, async ([jobs, slots, maxReplicas], { plane }) => {
     await createPool(plane, { autoscaling: { maxReplicas }, capacity: { resources: { runs: slots } } });
     const owner = await plane.create(workflowRuns, { metadata: named("ci"), spec: { jobs: { a: job(["one"]) } } });
     const ownerReferences = [controllerReference(workflowRuns, owner)];
@@ -119,4 +119,56 @@ test("the status reflects each edit, and the last use by the agent's clock if th
     await plane.elapse(5000);
     const isPlausible = ageMs >= 0 && (!isWatched || ageMs <= trustedAgeMs);
     expect((await statusIn(plane))?.lastUsedTime).toBe(timestamp(isPlausible ? now - ageMs : now));
+  }));
+
+const pools = fc.record({
+  isIsolated: fc.boolean(),
+  owner: fc.constantFrom("bash", "bash", "other"),
+  events: fc.shuffledSubarray(["ready", "reserved"], { minLength: 2 }),
+});
+
+test.each([false, true])(
+  "a workspace (dedicated: %s) binds as soon as its Runtime has a ready Pod for it",
+  (isDedicated) =>
+    forAllInWorld(pools, 12, async ({ isIsolated, owner, events }, { plane }) => {
+      const { client } = plane;
+      await createPool(plane, { isolatedPods: { max: 1 } });
+      await plane.create(runtimes, { metadata: named("other"), spec: { template } });
+      const ownerReferences = [controllerReference(runtimes, await client.of(runtimes).get(named(owner)))];
+      await client.of(replicaSets).patch(named("pool"), { metadata: { ownerReferences } });
+      if (isIsolated)
+        await client.of(pods).patch(named("pod"), { metadata: { labels: { [labels.isolation]: "Pod" } } });
+      const setReady = (status: string) =>
+        client
+          .of(pods)
+          .patch(named("pod"), { status: { conditions: [{ type: "Ready", status }] } }, { subresource: "status" });
+      await setReady("False");
+      const spec = { ...workspace.spec, ...(isDedicated && { mode: "DedicatedPod" as const }) };
+      const { uid } = (await plane.create(persistentWorkspaces, { ...workspace, spec })).metadata;
+      await start(plane);
+      for (const event of isDedicated && isIsolated ? events : ["ready"]) {
+        expect((await statusIn(plane))?.boundPod).toBeUndefined();
+        if (event === "ready") await setReady("True");
+        else
+          await client
+            .of(replicaSets)
+            .patch(named("pool"), { metadata: { annotations: { [annotations.reservedFor]: uid } } });
+        await plane.settle();
+      }
+      expect((await statusIn(plane))?.boundPod).toBe(
+        owner === "bash" && isIsolated === isDedicated ? "pod" : undefined,
+      );
+    }),
+);
+
+test("a workspace binds without a watch event for the controller's writes, and keeps other finalizers", () =>
+  forAllInWorld(fc.subarray(["example.com/a", "example.com/b"]), 3, async (finalizers, { plane }) => {
+    await createPool(plane);
+    await plane.create(persistentWorkspaces, { ...workspace, metadata: { ...workspace.metadata, finalizers } });
+    stallWatches(plane, persistentWorkspaces);
+    await start(plane);
+    expect(await plane.find(persistentWorkspaces, "files")).toMatchObject({
+      metadata: { finalizers: [...finalizers, workspaceFinalizer] },
+      status: { phase: "Bound" },
+    });
   }));

@@ -2,11 +2,17 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
-import { runs, workflowRuns, workflows } from "#api/resources.ts";
+import { labels } from "#api/labels.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { batches, persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
+import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { createWorkflowActionController } from "#controllers/workflow-action/index.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
+import type { ResourceType } from "#kube/resource.ts";
 import { exitMs } from "#machines/concurrency/group.ts";
 import { type ActionWorld, job, namespace } from "#test/support/action-world.ts";
-import { forAllInWorld } from "#test/support/world-property.ts";
+import { forAllInWorld, intercept, stallWatches } from "#test/support/world-property.ts";
+import { createGroups } from "./concurrency/groups.ts";
 
 const depths = fc.nat(3);
 
@@ -72,3 +78,81 @@ test("the unprocessed WorkflowActions of a run fail as soon as the run is delete
         reason: "WorkflowNotFound",
       });
   }));
+
+const children: { kind: string; resource: ResourceType<KubeObject>; spec: JobSpec }[] = [
+  { kind: "Run", resource: runs, spec: job(["one"]) },
+  { kind: "workspace", resource: persistentWorkspaces, spec: job(["first", "one"]) },
+  { kind: "Batch", resource: batches, spec: { "runs-on": "bash", batch: { completions: 1, run: "true" } } },
+  { kind: "called run", resource: workflowRuns, spec: { uses: "level-1" } },
+];
+
+test.each(children.flatMap((child) => [true, false].map((isCached) => ({ ...child, isCached }))))(
+  "a job fails when its $kind is deleted, and not before (in the cache: $isCached)",
+  ({ kind, resource, spec, isCached }) =>
+    forAllInWorld(fc.integer({ min: 2000, max: 20_000 }), 1, async (ms, world) => {
+      const { plane } = await world.start();
+      await nestedJob(world, 1);
+      await world.run("ci", { a: spec });
+      if (kind === "workspace") await world.finish("ci", "a", "first");
+      await plane.elapse(2000);
+      const client = plane.client.of(resource);
+      const { metadata } =
+        (await client.list({ namespace, labelSelector: labels.job })).items[0] ?? expect.unreachable();
+      plane.stopControllers();
+      intercept(plane, (request) =>
+        !isCached && request.path.endsWith(`/${resource.plural}`)
+          ? { ...request, query: { ...request.query, labelSelector: `!${labels.job}` } }
+          : request,
+      );
+      await world.start();
+      await client.patch(metadata, { metadata: { finalizers: null } });
+      await plane.elapse(ms);
+      expect((await world.status("ci")).jobs?.a?.phase).toBe("Running");
+      await client.delete(metadata);
+      await plane.elapse(isCached ? 0 : recheckIntervalMs);
+      expect((await world.status("ci")).jobs?.a?.phase).toBe("Failed");
+    }),
+);
+
+test("a concurrency group stays closed until the workspace of a deleted run is released, even if a watch is late", () =>
+  forAllInWorld(fc.tuple(fc.nat(1), fc.boolean()), 4, async ([depth, isLate], world) => {
+    const { plane } = await world.start();
+    const concurrency = { group: "deploy" };
+    const holder = await world.run("holder", { a: { ...(await nestedJob(world, depth)), concurrency } });
+    const name = (await firstRun(world)).spec.workspace?.name ?? "";
+    plane.stopControllers();
+    if (isLate) stallWatches(plane, persistentWorkspaces);
+    await world.start();
+    await world.run("next", { a: job(["one"], { concurrency }) });
+    await plane.client.of(workflowRuns).delete(holder.metadata);
+    await plane.elapse(2 * exitMs);
+    expect((await world.status("next")).concurrency).toMatchObject([
+      { phase: "Pending", message: expect.stringContaining(name) },
+    ]);
+    if (isLate) return;
+    await plane.client.of(persistentWorkspaces).patch({ name, namespace }, { metadata: { finalizers: null } });
+    await plane.settle();
+    expect(await world.child("next", "a", "one")).toBeDefined();
+  }));
+
+test("a run that is deleted during its reconcile gets no event that could give it a concurrency group", () =>
+  forAllInWorld(
+    fc.tuple(fc.constantFrom({}, { job: "a" }), fc.boolean()),
+    6,
+    async ([member, isDeleted], { plane }) => {
+      const joinTime = new Date(plane.clock.now()).toISOString();
+      const run = await plane.create(
+        workflowRuns,
+        { metadata: { name: "ci", namespace }, spec: { jobs: { a: job(["one"]) } } },
+        { phase: "Running", concurrency: [{ ...member, group: "deploy", phase: "Pending", joinTime }] },
+      );
+      if (isDeleted) await plane.client.of(workflowRuns).delete(run.metadata);
+      let eventsOf: ReturnType<typeof createGroups> | undefined;
+      await plane.start(({ clock }, informers) => {
+        eventsOf = createGroups(informers, clock, () => {});
+        return [];
+      });
+      const events = [...(eventsOf?.(run, reconcileTime(plane.clock.now())).values() ?? [])];
+      expect(events.filter((event) => event !== undefined)).toHaveLength(isDeleted ? 0 : 1);
+    },
+  ));

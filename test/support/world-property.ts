@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { type ApiRequest, StatusError, type Transport } from "#kube/transport.ts";
+import type { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { ActionWorld } from "./action-world.ts";
 
 /** Checks a property with a new, empty API server for each generated value. The property starts the controllers that it needs. */
@@ -52,4 +53,23 @@ export function failing(
       return error ? Promise.reject(error) : transport.request(request);
     },
   };
+}
+
+/** Lets `change` replace, delay or reject each request and each new watch before the API server handles it. */
+export function intercept(
+  { api }: ControlPlane,
+  change: (request: ApiRequest) => ApiRequest | Promise<ApiRequest>,
+): void {
+  const [handle, watch] = [api.handle.bind(api), api.watch.bind(api)];
+  api.handle = async (request) => handle(await change(request));
+  api.watch = async (request) => watch(await change(request));
+}
+
+/** Makes new watches of a resource deliver no events, so that a cache has only its first list and its controller's writes. */
+export function stallWatches(plane: ControlPlane, { plural }: { readonly plural: string }): void {
+  intercept(plane, (request) =>
+    request.query?.watch && request.path.endsWith(`/${plural}`)
+      ? { ...request, query: { ...request.query, labelSelector: "matches-nothing" } }
+      : request,
+  );
 }

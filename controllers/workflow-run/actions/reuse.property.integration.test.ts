@@ -41,3 +41,64 @@ test("a job reports the failed items of its Batch, and a Retry of those items co
     await world.plane.elapse(100);
     expect((await jobStatus())?.batchName === batch.name).toBe(failedItems && !cancel);
   }));
+
+const instanceEnds = fc
+  .array(fc.constantFrom("Succeeded", "Failed", "Cancelled"), { minLength: 2, maxLength: 3 })
+  .filter((ends) => ends.includes("Failed"));
+
+test("a Retry of failed items decides for each instance of a matrix, and names the instances in its result", () =>
+  forAllInWorld(fc.tuple(instanceEnds, fc.boolean()), 8, async ([ends, restartsNeed], world) => {
+    const client = (await world.start()).plane.client.of(batches);
+    const strategy = { matrix: { n: [...ends.keys()] }, "fail-fast": false };
+    await world.run("ci", {
+      build: job(["one"]),
+      a: { "runs-on": "bash", needs: ["build"], strategy, batch: { completions: 3, run: "true" } },
+    });
+    await world.finish("ci", "build", "one");
+    const batchNames = async () => {
+      await world.plane.elapse(200);
+      const { jobs } = await world.status("ci");
+      return ends.map((_, n) => jobs?.[`a.${n}`]?.batchName ?? expect.unreachable());
+    };
+    const before = await batchNames();
+    for (const [n, name] of before.entries()) {
+      if (ends[n] === "Cancelled") await client.patch({ name, namespace }, { spec: { cancel: true } });
+      for (const phase of ["Running", ...(ends[n] === "Succeeded" ? [] : ["Stopping"]), ends[n]])
+        await client.patch({ name, namespace }, { status: { phase } }, { subresource: "status" });
+    }
+    await world.plane.settle();
+    const retry = {
+      failedItems: true,
+      ...(restartsNeed && { nodeFieldSelector: "name=build", restartSuccessful: true }),
+    };
+    const { message = "" } = await world.ask("ci", "Retry", { retry });
+    await world.plane.elapse(200);
+    if (restartsNeed) await world.finish("ci", "build", "one");
+    const items = ends.map((end) =>
+      restartsNeed || end === "Cancelled" ? "all items" : end === "Failed" && "only the failed items",
+    );
+    expect((await batchNames()).map((name, n) => name !== before[n])).toEqual(
+      items.map((each) => each === "all items"),
+    );
+    for (const which of ["all items", "only the failed items"]) {
+      const named =
+        message
+          .split("; ")
+          .find((part) => part.startsWith(which))
+          ?.match(/a\.\d/g) ?? [];
+      expect(named).toEqual(items.flatMap((each, n) => (each === which ? [`a.${n}`] : [])));
+    }
+  }));
+
+const specRequests = fc.record({ suspend: fc.boolean(), shutdown: fc.constantFrom("Stop", "Terminate") });
+
+test("spec.suspend and spec.shutdown apply to one attempt, and a Retry does not apply them again", () =>
+  forAllInWorld(specRequests, 4, async (spec, world) => {
+    await world.start();
+    await world.run("ci", { a: job(["one"]) });
+    await world.change("ci", spec);
+    await world.finish("ci", "a", "one", "Cancelled");
+    await world.ask("ci", "Retry");
+    await world.plane.elapse(200);
+    expect(await world.status("ci")).toMatchObject({ phase: "Running", attempt: 2, jobs: { a: { phase: "Running" } } });
+  }));

@@ -2,11 +2,13 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
-import { persistentWorkspaces, runtimes } from "#api/resources.ts";
+import { podPorts } from "#api/pod-layout.ts";
+import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
-import { invalid } from "#test/model/situations/job-objects.ts";
-import { job, namespace, step } from "#test/support/action-world.ts";
+import { containing, invalid } from "#test/model/situations/job-objects.ts";
+import { type ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
 import { forAllInWorld } from "#test/support/world-property.ts";
+import { createWorkflowRunController } from "../index.ts";
 
 const isolations = fc.record({ defaultForJobs: fc.boolean(), asks: fc.boolean(), isTolerated: fc.boolean() });
 
@@ -49,3 +51,97 @@ test("an invalid variable at any level fails the job before it starts any work",
       if (isInvalid) expect(await world.child("ci", "a", "one")).toBeUndefined();
     },
   ));
+
+const workspacesIn = async ({ plane }: ActionWorld) =>
+  (await plane.client.of(persistentWorkspaces).list({ namespace })).items;
+
+const defaults = fc.record({ before: fc.boolean(), after: fc.boolean(), end: fc.constantFrom("Succeeded", "Failed") });
+
+test.each<Pick<JobSpec, "isolation">>([{}, { isolation: "Pod" }, { isolation: "None" }])(
+  "a job with %j is isolated as requested when its first step starts, and releases a dedicated Pod when it ends",
+  (more) =>
+    forAllInWorld(defaults, more.isolation ? 3 : 8, async ({ before, after, end }, world) => {
+      const { plane } = await world.start();
+      const setDefault = (defaultForJobs: boolean) =>
+        plane.client
+          .of(runtimes)
+          .patch({ name: "bash", namespace }, { spec: { isolatedPods: { max: 2, defaultForJobs } } });
+      await setDefault(before);
+      await world.run("ci", { a: job(["one"], more) });
+      await setDefault(after);
+      await plane.elapse(2000);
+      const name = (await world.child("ci", "a", "one"))?.spec.workspace?.name ?? "";
+      const read = () => plane.client.of(persistentWorkspaces).get({ name, namespace });
+      const isIsolated = more.isolation ? more.isolation === "Pod" : before || after;
+      expect(isDedicated(await read())).toBe(isIsolated);
+      await world.finish("ci", "a", "one", end);
+      const { metadata, spec } = await read();
+      expect([metadata.deletionTimestamp !== undefined, spec.ttlSecondsAfterUnused]).toEqual(
+        isIsolated ? [true, undefined] : [false, 60],
+      );
+    }),
+);
+
+const containers = fc.record({
+  image: fc.constantFrom(undefined, "debian"),
+  ports: fc.array(fc.constantFrom(5432, 5432, 6379, 6379, podPorts.agent), { maxLength: 2 }),
+});
+
+test.each([true, false])(
+  "a dedicated Pod has the job's container and services if their ports are free (cluster with containers: %s)",
+  (hasContainers) =>
+    forAllInWorld(containers, hasContainers ? 20 : 3, async ({ image, ports }, world) => {
+      const { plane } = world;
+      await plane.start((deps, informers) => [
+        createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 60, hasContainers }),
+      ]);
+      const services = Object.fromEntries(ports.map((port, n) => [`db${n}`, { image: "redis", ports: [port] }]));
+      await world.run("ci", {
+        a: job(["one"], {
+          isolation: "Pod",
+          ...(image && { container: image }),
+          ...(ports.length > 0 && { services }),
+        }),
+      });
+      const pods = (await workspacesIn(world)).map(({ spec: { pod } }) => ({
+        image: pod?.image,
+        services: pod?.services?.map(({ name }) => name),
+      }));
+      const taken = ports.find((port, n) => port === podPorts.agent || ports.indexOf(port) < n);
+      if (!hasContainers) expect(pods).toEqual([{}]);
+      else if (taken === undefined)
+        expect(pods).toEqual([{ image, ...(ports.length > 0 && { services: Object.keys(services) }) }]);
+      else
+        expect([pods, (await world.status("ci")).jobs?.a]).toMatchObject([
+          [],
+          { phase: "Failed", message: containing(`port ${taken}`) },
+        ]);
+    }),
+);
+
+const stepLists = fc.record({
+  skipped: fc.array(fc.nat(30), { minLength: 2, maxLength: 3 }),
+  reason: fc.constantFrom("InsufficientCapacity", "NoReadyRuntimePods"),
+});
+
+test("a job starts its next step at once after any number of skipped steps, and reports why that step waits", () =>
+  forAllInWorld(stepLists, 3, async ({ skipped, reason }, world) => {
+    const { plane } = await world.start();
+    const steps = skipped.flatMap((length, n) => [
+      ...Array.from({ length }, (_, index) => ({ ...step(`skip-${n}-${index}`), if: "false" })),
+      step(`step-${n}`),
+    ]);
+    await world.run("ci", { a: job([], { steps }) });
+    for (const n of skipped.keys()) {
+      const { metadata } = (await world.child("ci", "a", `step-${n}`)) ?? expect.unreachable();
+      expect((await world.status("ci")).jobs?.a?.message).toBeUndefined();
+      const wait = { reason, message: `step ${n} has to wait` };
+      await plane.client.of(runs).patch(metadata, { status: { phase: "Pending", ...wait } }, { subresource: "status" });
+      await plane.settle();
+      expect((await world.status("ci")).jobs?.a).toMatchObject(
+        reason === "InsufficientCapacity" ? { reason, message: "the job's Pod is full" } : wait,
+      );
+      await world.finish("ci", "a", `step-${n}`);
+    }
+    expect((await world.status("ci")).phase).toBe("Succeeded");
+  }));

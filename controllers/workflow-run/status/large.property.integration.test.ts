@@ -3,9 +3,12 @@ import { expect, test } from "vitest";
 import { type JobStatus, maxListedJobs } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
+import { compiled, jobContextOf, owner } from "#test/model/situations/job-objects.ts";
 import { job, namespace } from "#test/support/action-world.ts";
 import { artifactOf, forAllInWorld } from "#test/support/world-property.ts";
-import { bytesOf } from "./budget.ts";
+import { maxRunSteps } from "#workflows/run-size.ts";
+import { advanceMatrixJob } from "../job/advance.ts";
+import { bytesOf, freeBytes, outputsFit, statusBudget } from "./budget.ts";
 import { planPages } from "./pages.ts";
 import { summarizeJobs, withArtifacts } from "./summary.ts";
 import { writeStatus } from "./write.ts";
@@ -50,14 +53,14 @@ test("a summary lists the first 16 instances that failed, wait at a gate or call
 });
 
 test("artifacts fill a summary up to the free space or the limit of listed jobs", () => {
-  const property = fc.property(largeJobs, fc.nat(200_000), (jobs, freeBytes) => {
+  const property = fc.property(largeJobs, fc.nat(200_000), (jobs, free) => {
     const summary = summarizeJobs(jobs);
-    const filled = withArtifacts(summary, jobs, freeBytes);
+    const filled = withArtifacts(summary, jobs, free);
     const [count, added] = [Object.keys(filled).length, bytesOf(filled) - bytesOf(summary)];
     expect(count).toBeLessThanOrEqual(maxListedJobs);
     // The estimate omits the key `artifacts` of the instances that the summary already lists.
-    expect(added).toBeLessThanOrEqual(freeBytes + 1000);
-    if (count < maxListedJobs) expect(added).toBeGreaterThan(0.9 * freeBytes - 1000);
+    expect(added).toBeLessThanOrEqual(free + 1000);
+    if (count < maxListedJobs) expect(added).toBeGreaterThan(0.9 * free - 1000);
   });
   fc.assert(property, { numRuns: 20, unbiased: true });
 });
@@ -100,3 +103,47 @@ test.each(["the same page", "another owner", "other data"] as const)(
       expect([write.status, stored]).toEqual(taken === "the same page" ? ["fulfilled", jobs] : ["rejected", undefined]);
     }),
 );
+
+test("a summary has the first 256 characters of a gate's message", () => {
+  const property = fc.property(fc.integer({ min: 250, max: 260 }), (length) => {
+    const { a } = summarizeJobs({ a: { phase: "Suspended", steps: [{ ...gate, message: "x".repeat(length) }] } });
+    expect(a?.steps?.[0]?.message).toBe(length <= 256 ? "x".repeat(length) : `${"x".repeat(255)}…`);
+  });
+  fc.assert(property);
+});
+
+test("outputs fit up to the last free byte, and work without outputs fits even in a full status", () => {
+  const property = fc.property(
+    fc.dictionary(fc.constantFrom("a", "b"), fc.string()),
+    fc.integer({ min: -2, max: 2 }),
+    (outputs, spare) => {
+      const budget = statusBudget(owner).minus(freeBytes() - bytesOf(outputs) - spare);
+      expect(outputsFit(budget, outputs)).toBe(spare >= 0 || !("a" in outputs || "b" in outputs));
+    },
+  );
+  fc.assert(property, { unbiased: true });
+});
+
+test("a dynamic matrix starts only if the steps of all matrices stay within the limit of a run", () => {
+  const steps = Array.from({ length: 100 }, (_, n) => `step-${n}`);
+  const matrixJob = (output: string) =>
+    job(steps, { needs: ["root"], strategy: { matrix: { n: `\${{ fromJSON(needs.root.outputs.${output}) }}` } } });
+  const plan = compiled({
+    jobs: {
+      root: job(["one"], { outputs: { left: "", build: "" } }),
+      left: matrixJob("left"),
+      build: matrixJob("build"),
+    },
+  });
+  const list = (length: number) => JSON.stringify(Array.from({ length }, (_, n) => n));
+  const property = fc.property(fc.integer({ min: 150, max: 250 }), fc.integer({ min: -2, max: 1 }), (left, excess) => {
+    const build = maxRunSteps / steps.length - left + excess;
+    const root = { phase: "Succeeded", outputs: { left: list(left), build: list(build) } } as const;
+    const { status } = advanceMatrixJob(
+      jobContextOf({ phase: "Waiting" }, { plan, jobs: { root, left: { phase: "Running", instances: left } } }),
+    );
+    // The step of `root` counts too.
+    expect(status).toMatchObject(excess < 0 ? { instances: build } : { phase: "Failed", reason: "StatusTooLarge" });
+  });
+  fc.assert(property, { numRuns: 12, unbiased: true });
+});

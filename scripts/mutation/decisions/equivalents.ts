@@ -3,4 +3,5 @@ export const equivalents: Readonly<Record<string, string>> = {
   "90c5cbf5": "The plan of a run never changes, so every job in the status has a plan.",
   "406796ca": "A `startTime` of undefined is not stored.",
   "0eb1b85a": "A step has the reason WaitsForResume only while it is Suspended.",
+  "5fb6fbbc": "Every caller passes the deadline to `hasPassed`, which treats NaN like a missing deadline.",
 };

@@ -3,6 +3,7 @@ import { enableCompileCache, registerHooks } from "node:module";
 import { setImmediate } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { workerData } from "node:worker_threads";
+import fc from "fast-check";
 import "#test/setup/fast-check.ts";
 import { cpuSeconds, serve } from "../../limited-worker.ts";
 import { collect, type Declaration } from "./collector.ts";
@@ -37,6 +38,9 @@ registerHooks({
     return own === undefined ? loaded : { ...loaded, source: instrument(String(loaded.source), own) };
   },
 });
+
+// Shrinking a counterexample takes time, and does not change the verdict.
+fc.configureGlobal({ ...fc.readConfigureGlobal(), endOnFailure: true });
 
 const rejections: unknown[] = [];
 process.on("unhandledRejection", (reason) => rejections.push(reason));

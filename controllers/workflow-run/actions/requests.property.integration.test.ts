@@ -1,0 +1,168 @@
+/** Tests which WorkflowActions are applied, who may approve a gate, and what the run records about both. */
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { unknownUser } from "#api/identity.ts";
+import type { StepSpec } from "#api/kinds/job.ts";
+import { maxActionHistory, maxInputAuthors } from "#api/kinds/workflow-run.ts";
+import { annotations } from "#api/labels.ts";
+import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import { addToActionHistory } from "#machines/workflow-run/action-history.ts";
+import { type ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { forAllInWorld, intercept, stallWatches } from "#test/support/world-property.ts";
+
+/** Submits the run `ci` as the user ann. The job `gN` waits at gate N. */
+async function submit(world: ActionWorld, gates: readonly NonNullable<StepSpec["suspend"]>[]): Promise<void> {
+  const { plane } = await world.start();
+  const jobs = Object.fromEntries(
+    gates.map((suspend, n) => [`g${n}`, job([], { steps: [{ name: "approve", suspend }] })]),
+  );
+  const metadata = { name: "ci", namespace, annotations: { [annotations.submitter]: "ann" } };
+  await plane.create(workflows, { metadata, spec: { jobs } });
+  await plane.create(workflowRuns, { metadata, spec: { workflowRef: { name: "ci" } } });
+  await plane.elapse(200);
+}
+
+const selector = { nodeFieldSelector: "step=approve" };
+const gatePhases = async (world: ActionWorld) =>
+  Object.values((await world.status("ci")).jobs ?? {}).map(({ steps }) => steps?.[0]?.phase);
+
+/** The users ann and cy are in the group `release`. */
+const rules = [
+  { gate: {}, accepts: ["ann", "bo", "cy", undefined] },
+  { gate: { approvers: { users: ["bo"] } }, accepts: ["bo"] },
+  { gate: { approvers: { users: ["bo"], groups: ["release"] } }, accepts: ["ann", "bo", "cy"] },
+  { gate: { approvers: { excludeSubmitter: true } }, accepts: ["bo", "cy"] },
+  { gate: { approvers: { groups: ["release"], excludeSubmitter: true } }, accepts: ["cy"] },
+];
+const approvals = fc.tuple(
+  fc.subarray(rules, { minLength: 1 }),
+  fc.constantFrom("ann", "bo", "cy", undefined),
+  fc.boolean(),
+);
+
+test("a Resume opens the gates that accept its user and names a gate that does not, but a selector opens all gates or none", () =>
+  forAllInWorld(approvals, 14, async ([gates, username, selects], world) => {
+    await submit(
+      world,
+      gates.map(({ gate }) => gate),
+    );
+    const { reason, message = "" } = await world.ask("ci", "Resume", {
+      ...(username && { requester: { username, groups: username === "bo" ? [] : ["release"] } }),
+      ...(selects && { resume: selector }),
+    });
+    const accepted = gates.map(({ accepts }) => accepts.some((user) => user === username));
+    const isApplied = selects ? !accepted.includes(false) : accepted.includes(true);
+    expect(reason === "ApprovalDenied").toBe(!isApplied);
+    expect(await gatePhases(world)).toEqual(accepted.map((opens) => (opens && isApplied ? "Succeeded" : "Suspended")));
+    expect(Number(/g(\d)\/approve was not approved/.exec(message)?.[1] ?? -1)).toBe(accepted.indexOf(false));
+    expect((await world.status("ci")).actionHistory?.map(({ user }) => user)).toEqual(
+      isApplied ? [username] : undefined,
+    );
+  }));
+
+const requests = [
+  { verb: "Resume", options: {}, waits: true },
+  { verb: "Stop", options: { stop: selector }, waits: true },
+  { verb: "Stop", options: {}, waits: false },
+  { verb: "Suspend", options: {}, waits: false },
+  { verb: "Terminate", options: {}, waits: false },
+];
+
+test.each(requests)(
+  "while the Workflow is unreadable, only an action on gates waits ($verb, waits: $waits)",
+  ({ verb, options, waits }) =>
+    forAllInWorld(fc.nat(3000), 1, async (outageMs, world) => {
+      const { plane } = world;
+      await submit(world, [{}]);
+      plane.stopControllers();
+      let isDown = true;
+      intercept(plane, (request) =>
+        isDown && request.path.includes("/controllerrevisions/") ? Promise.reject(new Error("etcd is down")) : request,
+      );
+      await world.start();
+      await world.create("ci", verb, options, { name: "request" });
+      const phaseAfter = async (ms: number) => {
+        await plane.elapse(ms);
+        return (await world.action("request")).status?.phase ?? "Pending";
+      };
+      expect(await phaseAfter(outageMs)).toBe(waits ? "Pending" : "Succeeded");
+      isDown = false;
+      expect(await phaseAfter(10_000)).toBe("Succeeded");
+    }),
+);
+
+const fates = fc.shuffledSubarray(["kept", "kept", "being deleted", "deleted", "replaced"], { minLength: 4 });
+
+test("a deleted WorkflowAction is not applied and does not block later actions, even if it is still in the cache", () =>
+  forAllInWorld(fates, 3, async (actions, world) => {
+    const { plane } = world;
+    const client = plane.client.of(workflowActions);
+    await submit(
+      world,
+      actions.map(() => ({})),
+    );
+    plane.stopControllers();
+    for (const [n, fate] of actions.entries()) {
+      const name = `resume-${n}`;
+      const finalizers = fate === "being deleted" ? ["example.com/hold"] : [];
+      await world.create("ci", "Resume", { resume: { nodeFieldSelector: `job=g${n}` } }, { name, finalizers });
+      if (fate === "being deleted") await client.delete({ name, namespace });
+      let isDue = fate === "deleted" || fate === "replaced";
+      intercept(plane, async (request) => {
+        if (!isDue || !request.path.endsWith(`/${name}`)) return request;
+        isDue = false;
+        await client.delete({ name, namespace });
+        if (fate === "replaced") await world.create("another-run", "Resume", {}, { name });
+        return request;
+      });
+    }
+    stallWatches(plane, workflowActions);
+    await world.start();
+    await plane.elapse(1000);
+    expect(await gatePhases(world)).toEqual(actions.map((fate) => (fate === "kept" ? "Succeeded" : "Suspended")));
+  }));
+
+test("a finished run keeps the condition that shows its last Resume", () =>
+  forAllInWorld(fc.tuple(fc.nat(2), fc.constantFrom("Succeeded", "Failed")), 4, async ([pauses, end], world) => {
+    await world.start();
+    await world.run("ci", { a: job(["one"]) });
+    for (let n = 0; n < pauses; n++) for (const verb of ["Suspend", "Resume"]) await world.ask("ci", verb);
+    await world.finish("ci", "a", "one", end);
+    const { phase, conditions } = await world.status("ci");
+    expect([phase, conditions?.find(({ type }) => type === "Suspended")?.reason]).toEqual([
+      end,
+      pauses > 0 ? "Resumed" : undefined,
+    ]);
+  }));
+
+const entry = { name: "request", at: "2026-01-01T00:00:00Z", attempt: 1 };
+
+test("a run records the first users who changed an input, and counts further users as unknown", () => {
+  const property = fc.property(
+    fc.array(fc.nat(maxInputAuthors + 2), { minLength: 1, maxLength: 200, size: "max" }),
+    (ids) => {
+      const users = ids.map((id) => `user-${id}`);
+      const retries = users.map((user) => ({ ...entry, action: "Retry", user, changedInputs: true }));
+      const expected = [...new Set(users)].slice(0, maxInputAuthors + 1).fill(unknownUser, maxInputAuthors);
+      expect(retries.reduce(addToActionHistory, {}).inputsChangedBy).toEqual(expected);
+    },
+  );
+  fc.assert(property, { numRuns: 40, unbiased: true });
+});
+
+test("a full history drops its oldest pause, and drops a decision only if it has no pause", () => {
+  const decisions = fc.constantFrom({ action: "Retry" }, { action: "Stop" }, { action: "Resume", gates: "a/approve" });
+  const pauses = fc.array(fc.tuple(fc.nat(maxActionHistory - 1), fc.constantFrom("Suspend", "Resume")), {
+    maxLength: 2,
+  });
+  const property = fc.property(decisions, pauses, (decision, positions) => {
+    const verbs = new Map(positions);
+    const entries = Array.from({ length: maxActionHistory + 1 }, (_, n) => {
+      const action = verbs.get(n);
+      return { ...entry, name: `request-${n}`, ...(action ? { action } : decision) };
+    });
+    const dropped = verbs.size > 0 ? Math.min(...verbs.keys()) : 0;
+    expect(entries.reduce(addToActionHistory, {})).toEqual({ actionHistory: entries.toSpliced(dropped, 1) });
+  });
+  fc.assert(property, { numRuns: 30, unbiased: true });
+});

@@ -1,0 +1,91 @@
+/** Tests where the jobs of a GitHub workflow run, which secrets they get, and which runs they wait for. */
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import type { JobSpec } from "#api/kinds/job.ts";
+import { workflowSecrets } from "#api/labels.ts";
+import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { containing, invalid } from "#test/model/situations/job-objects.ts";
+import { type ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { runtime } from "#test/support/large-workflows.ts";
+import { forAllInWorld } from "#test/support/world-property.ts";
+import { importGithub } from "#workflows/testing/github.ts";
+
+interface Submission {
+  readonly name?: string;
+  readonly repository?: string | undefined;
+  /** Changes to the job after the import. */
+  readonly edits?: Partial<JobSpec>;
+}
+
+/** Imports and starts a workflow whose only job, `a`, has the given keys. */
+async function submit({ plane }: ActionWorld, keys: object, { name = "ci", repository, edits }: Submission = {}) {
+  const text = JSON.stringify({ on: "push", jobs: { a: { "runs-on": "bash", steps: [{ run: "true" }], ...keys } } });
+  const context = {
+    event_name: "push",
+    sha: "abc",
+    ...(repository && { server_url: "https://example.com", repository }),
+  };
+  const spec =
+    importGithub(text, {}, { settings: { context, vars: { POOL: "pool" } } }).specs.ci ?? expect.unreachable();
+  const metadata = { name, namespace };
+  await plane.create(workflows, { metadata, spec: { ...spec, jobs: { a: { ...spec.jobs.a, ...edits } } } });
+  await plane.create(workflowRuns, { metadata, spec: { workflowRef: { name } } });
+  await plane.elapse(1000);
+}
+
+const placements = fc
+  .tuple(fc.constantFrom("pool", "${{ vars.POOL }}", invalid), fc.constantFrom(undefined, "other"))
+  .filter(([inFile, inWorkflow]) => inFile !== invalid || inWorkflow === undefined);
+
+test("a job waits for the Runtime in its Workflow, or else for the Runtime that its file selects", () =>
+  forAllInWorld(placements, 7, async ([inFile, inWorkflow], world) => {
+    const { plane } = await world.start();
+    await submit(world, { "runs-on": inFile }, { edits: inWorkflow ? { "runs-on": inWorkflow } : {} });
+    const name = inWorkflow ?? (inFile === invalid ? undefined : "pool");
+    expect((await world.status("ci")).phase).toBe(name ? "Running" : "Failed");
+    expect(await world.child("ci", "a", "set-up-job")).toBeUndefined();
+    if (name === undefined) return;
+    await plane.create(runtimes, { metadata: { name, namespace }, spec: runtime.spec });
+    await plane.settle();
+    expect((await world.child("ci", "a", "set-up-job"))?.spec.runtime).toBe(name);
+  }));
+
+const secretUses = fc.record({
+  listed: fc.subarray([workflowSecrets, "other"]),
+  used: fc.subarray(["A", "B", "GITHUB_TOKEN"], { minLength: 1 }),
+});
+
+test("a step gets the secrets that it uses if the Runtime lists their Secret, and otherwise a warning", () =>
+  forAllInWorld(secretUses, 6, async ({ listed, used }, world) => {
+    const { plane } = await world.start();
+    await plane.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { secrets: listed } });
+    const env = Object.fromEntries(used.map((key) => [`MY_${key}`, `\${{ secrets.${key} }}`]));
+    await submit(world, { steps: [{ id: "one", run: "true", env }] });
+    for (const step of ["set-up-job", "one"]) await world.finish("ci", "a", step);
+    const variables = (await world.child("ci", "a", "one"))?.spec.env ?? [];
+    const [given, empty] = listed.includes(workflowSecrets) ? [used, []] : [[], used];
+    expect(variables.flatMap(({ valueFrom }) => valueFrom?.secretKeyRef?.key ?? []).sort()).toEqual(given);
+    expect((await world.status("ci")).jobs?.a?.steps?.map(({ warnings = [] }) => warnings)).toEqual([
+      [],
+      empty.filter((key) => key !== "GITHUB_TOKEN").map((key) => containing(`secrets.${key} is empty`)),
+    ]);
+  }));
+
+// A GitHub run without a repository stores the same group name as a run from an earlier release.
+test.each(["own/repo", "other/repo", "no repository", "a native workflow"])(
+  "a group is shared only within a repository and with GitHub runs that have none (holder: %s)",
+  (holder) =>
+    forAllInWorld(fc.mixedCase(fc.constant("deploy")), 1, async (group, world) => {
+      await world.start();
+      const concurrency = { group };
+      if (holder === "a native workflow") await world.run("holder", { a: job(["set-up-job"], { concurrency }) });
+      else
+        await submit(world, { concurrency }, { name: "holder", repository: holder.includes("/") ? holder : undefined });
+      await submit(world, { concurrency: "deploy" }, { repository: "own/repo" });
+      const waits = async () => (await world.child("ci", "a", "set-up-job")) === undefined;
+      expect(await waits()).toBe(holder === "own/repo" || holder === "no repository");
+      await world.finish("holder", "a", "set-up-job", "Failed");
+      await world.plane.elapse(200);
+      expect(await waits()).toBe(false);
+    }),
+);
