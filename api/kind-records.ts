@@ -264,6 +264,13 @@ const workflow = defineKind({
     text("Schedule", ".status.schedule", "Entries of `on.schedule`."),
     // kubectl prints a date column as an age, which is invalid for a time in the future.
     text("Next", ".status.nextScheduleTime", "Next scheduled time."),
+    text("Last result", ".status.lastRun.result", "Result of the run that finished most recently."),
+    {
+      name: "Last success",
+      type: "date",
+      jsonPath: ".status.lastSuccessTime",
+      description: "Time since a run last succeeded.",
+    },
     age,
     wide({
       name: "Last schedule",

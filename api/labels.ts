@@ -33,6 +33,8 @@ export const labels = {
   schedule: "workflows.kruntimes.io/schedule",
   /** On a WorkflowRun that `on.schedule` started, the `id` of its entry in the Workflow's `status.schedules`. */
   scheduleId: "workflows.kruntimes.io/schedule-id",
+  /** On a WorkflowRun that a backfill started, the `id` of its entry in the Workflow's `status.schedules`. */
+  backfill: "workflows.kruntimes.io/backfill",
   actor: "workflows.kruntimes.io/actor",
   action: "workflows.kruntimes.io/action",
   creator: "workflows.kruntimes.io/creator",
@@ -74,6 +76,8 @@ export const annotations = {
   restoredFrom: "kruntimes.io/restored-from",
   /** On a WorkflowRun that its schedule entry replaces, `UID/ATTEMPT/TIME`. It stops that attempt. */
   replaced: "kruntimes.io/replaced",
+  /** On a WorkflowRun, the time (RFC 3339) before which no TTL or retention deletes it. */
+  keepUntil: "kruntimes.io/keep-until",
   /** On a Runtime Pod, the time at which it stopped accepting new work (RFC 3339). */
   draining: "kruntimes.io/draining",
   /** Set to `true` on a Runtime Pod that is draining only because its node is cordoned. */

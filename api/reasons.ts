@@ -200,7 +200,10 @@ const workflow = {
     "Check the webhook with krt doctor, and then start a new run.",
   ],
   GateStopped: ["The gate (approval step) was stopped.", "See the status message for the cause."],
-  TimedOut: ["The run exceeded spec.timeout.", "Increase spec.timeout, or make the jobs faster."],
+  TimedOut: [
+    "The run exceeded spec.timeout.",
+    "Increase spec.timeout of the WorkflowRun or its Workflow, or make the jobs faster.",
+  ],
   InvalidWorkflow: [
     "The workflow definition is invalid.",
     "Correct the field that is mentioned in the status message.",
@@ -429,6 +432,10 @@ const event = {
   FailedCreate: [
     "The controller could not store a revision of the Function.",
     "See the Event's message for the cause.",
+  ],
+  MissedSchedule: [
+    "A scheduled time started no run, for example because the previous run was still active or the controller was down.",
+    "To process the missed times, run `krt workflow backfill`.",
   ],
   JobDetailsLost: [
     "A ControllerRevision that stores the jobs of a large WorkflowRun was deleted or replaced, so the run cannot continue.",

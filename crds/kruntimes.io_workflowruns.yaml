@@ -662,13 +662,18 @@ spec:
                   type: integer
                   minimum: 1
                   maximum: 256
+                scheduledTime:
+                  description: Time for which the run was scheduled, with the UTC offset of its schedule's time zone. Expressions read it as `run.scheduled-time`. It does not delay the run, and cannot be changed.
+                  type: string
+                  format: date-time
+                  maxLength: 35
                 timeout:
-                  description: Maximum duration of the whole run.
+                  description: Maximum duration of the whole run. Defaults to the Workflow's `timeout`.
                   type: string
                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                   maxLength: 32
                 ttlSecondsAfterFinished:
-                  description: Number of seconds after the WorkflowRun finishes before it is deleted. If not set, the WorkflowRun is kept.
+                  description: Number of seconds after the WorkflowRun finishes before it is deleted. Defaults to the Workflow's value. Without either value, only the installation's retention deletes the WorkflowRun.
                   type: integer
                   format: int32
                   minimum: 0
@@ -961,6 +966,11 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
+                ttlSecondsAfterFinished:
+                  description: The Workflow's TTL when the run started. `spec.ttlSecondsAfterFinished` takes precedence.
+                  type: integer
+                  format: int32
+                  minimum: 0
                 startTime:
                   description: Time at which the run left the `Pending` phase.
                   type: string

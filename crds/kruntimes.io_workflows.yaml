@@ -40,6 +40,14 @@ spec:
           type: string
           jsonPath: .status.nextScheduleTime
           description: Next scheduled time.
+        - name: Last result
+          type: string
+          jsonPath: .status.lastRun.result
+          description: Result of the run that finished most recently.
+        - name: Last success
+          type: date
+          jsonPath: .status.lastSuccessTime
+          description: Time since a run last succeeded.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -559,6 +567,16 @@ spec:
                 concurrency:
                   description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress, queue}`.
                   x-kubernetes-preserve-unknown-fields: true
+                timeout:
+                  description: Maximum duration of each run, unless the WorkflowRun sets `spec.timeout`.
+                  type: string
+                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                  maxLength: 32
+                ttlSecondsAfterFinished:
+                  description: Number of seconds after a run finishes before it is deleted, unless the WorkflowRun sets `spec.ttlSecondsAfterFinished`. A run that another run has called is deleted with its caller instead.
+                  type: integer
+                  format: int32
+                  minimum: 0
                 defaults:
                   description: Default settings, which individual steps can override.
                   type: object
@@ -730,6 +748,38 @@ spec:
                   description: Number of jobs.
                   type: integer
                   minimum: 0
+                lastRun:
+                  description: The top-level run that finished most recently. It is updated at most every 10 seconds.
+                  type: object
+                  required:
+                    - name
+                    - result
+                    - completionTime
+                  properties:
+                    name:
+                      description: Name of the WorkflowRun, which may have been deleted.
+                      type: string
+                      maxLength: 253
+                    result:
+                      description: How the run ended.
+                      type: string
+                      enum:
+                        - Succeeded
+                        - Failed
+                        - TimedOut
+                        - Stopped
+                    completionTime:
+                      description: Time at which the run finished.
+                      type: string
+                      format: date-time
+                lastSuccessTime:
+                  description: Most recent time at which a top-level run succeeded.
+                  type: string
+                  format: date-time
+                lastFailureTime:
+                  description: Most recent time at which a top-level run failed, timed out or was replaced by its schedule.
+                  type: string
+                  format: date-time
                 lastScheduleTime:
                   description: Most recent time in `on.schedule` for which a run was started.
                   type: string

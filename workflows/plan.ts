@@ -219,6 +219,10 @@ export interface WorkflowPlan {
   readonly concurrency?: ConcurrencyPlan;
   /** The display name of a run. */
   readonly runName?: Template;
+  /** The default for a run's `spec.timeout`. */
+  readonly timeout?: string | undefined;
+  /** The default for a run's `spec.ttlSecondsAfterFinished`. */
+  readonly ttlSecondsAfterFinished?: number | undefined;
   /** Declared outputs by name, evaluated with the `jobs` context. */
   readonly outputs: ReadonlyMap<string, Template>;
   /** Only set for a GitHub workflow. */

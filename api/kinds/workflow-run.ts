@@ -49,11 +49,19 @@ export const WorkflowRunSpec = Type.Object(
     parallelism: Type.Optional(
       Type.Integer({ description: "Maximum number of jobs that run at the same time.", minimum: 1, maximum: 256 }),
     ),
-    timeout: Type.Optional(Duration("Maximum duration of the whole run.")),
+    scheduledTime: Type.Optional(
+      Type.String({
+        description:
+          "Time for which the run was scheduled, with the UTC offset of its schedule's time zone. Expressions read it as `run.scheduled-time`. It does not delay the run, and cannot be changed.",
+        format: "date-time",
+        maxLength: 35,
+      }),
+    ),
+    timeout: Type.Optional(Duration("Maximum duration of the whole run. Defaults to the Workflow's `timeout`.")),
     ttlSecondsAfterFinished: Type.Optional(
       Type.Integer({
         description:
-          "Number of seconds after the WorkflowRun finishes before it is deleted. If not set, the WorkflowRun is kept.",
+          "Number of seconds after the WorkflowRun finishes before it is deleted. Defaults to the Workflow's value. Without either value, only the installation's retention deletes the WorkflowRun.",
         minimum: 0,
         format: "int32",
       }),
@@ -480,6 +488,13 @@ export const WorkflowRunStatus = Type.Object(
         { name: ObjectName("Name of the ControllerRevision.") },
         { description: "Snapshot of the Workflows and Actions that the run uses." },
       ),
+    ),
+    ttlSecondsAfterFinished: Type.Optional(
+      Type.Integer({
+        description: "The Workflow's TTL when the run started. `spec.ttlSecondsAfterFinished` takes precedence.",
+        minimum: 0,
+        format: "int32",
+      }),
     ),
     startTime: Type.Optional(Time("Time at which the run left the `Pending` phase.")),
     stopTime: Type.Optional(Time("Time at which the run timed out. Only set while the run is stopping.")),

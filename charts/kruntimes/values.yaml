@@ -22,6 +22,14 @@ controlPlane:
   # templates, set this to `false` for the second release.
   enabled: true
 
+# Deletes finished Runs, WorkflowRuns and Batches that have no TTL. `scripts/install.sh` sets both limits for a first installation.
+# See docs/operations/administration.md.
+retention:
+  # How long finished work is kept, for example `720h`. If empty, there is no age limit.
+  maxAge: ""
+  # Number of finished objects that each namespace keeps, including one Run for each workflow step. If 0, there is no limit.
+  maxObjects: 0
+
 # The archive stores finished WorkflowRuns in PostgreSQL.
 archive:
   # Name of a Secret in the release's namespace that contains the connection string. The Secret is mounted at `/archive`, so it

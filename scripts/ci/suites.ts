@@ -13,7 +13,13 @@ const agentProtocol = [
 
 /** The files whose change calls for each suite. */
 const suites: Readonly<Record<string, readonly string[]>> = {
-  slow: ["{controllers,local,runtime,workflows}/**", "scripts/generate*", "test/extended/*", "**/*.extended.test.ts"],
+  slow: [
+    "{controllers,local,runtime,workflows}/**",
+    "scripts/generate*",
+    "charts/*/monitoring/*",
+    "test/extended/*",
+    "**/*.extended.test.ts",
+  ],
   fuzz: [
     "{api,extension-api,gateway,kube,lib,local,runtime,util,webhook,workflows}/**",
     "cli/manifests/**",
@@ -46,6 +52,12 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "docs/{operations/installation,tasks/install,tasks/kind,development/run-from-checkout}.md",
   ],
   "ci-image": [...long("ci-image"), "workflows/github/{builtin,runner}/**", "test/cluster/manifests/toolchains.yml"],
+  nightly: [
+    ...long("nightly"),
+    "{cli/backfill,cli/doctor,lib/stores/s3}/**",
+    "controllers/{retention,ttl,workflow-result,workflow-schedule}/**",
+    "docs/tasks/nightly-job.md",
+  ],
   lifecycle: long("lifecycle"),
   chaos: ["test/extended/cluster/chaos*", "test/cluster/chaos/**"],
   soak: ["test/extended/cluster/soak*", "{kube,lib/agent-link}/**"],

@@ -36,6 +36,7 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
   ],
   "is another spelling of a generated key or action": ["Workflow.true", "WorkflowRun.shutdown"],
   "only matters for deletions, which test/simulation generates": [
+    "Workflow.ttlSecondsAfterFinished",
     "WorkflowRun.ttlSecondsAfterFinished",
     "WorkflowAction.workflowRef.uid",
   ],

@@ -65,6 +65,7 @@ spec:
           {{- include "runtimes.image" (dict "root" . "image" $store.image) | nindent 10 }}
           # A directory is a bucket. Metadata is kept in files, because extended attributes are too small for large objects on
           # ext4, and many backup tools omit them. versitygw leaves the metadata of uploaded parts behind, so a loop deletes it.
+          # The second loop logs the usage of the volume for krt doctor.
           command:
             - sh
             - -ec
@@ -73,6 +74,10 @@ spec:
               while :; do
                 find /data/metadata/artifacts/.sgwtmp/multipart -mindepth 1 -maxdepth 1 -mtime +1 -exec rm -rf {} + 2>/dev/null || true
                 sleep 3600
+              done &
+              while :; do
+                stat -f -c 'volume: %a of %b blocks and %d of %c inodes are free' /data || true
+                sleep 60
               done &
               exec versitygw --port :7070 --health /health --quiet posix --sidecar /data/metadata /data/buckets
           env:

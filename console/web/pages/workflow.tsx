@@ -10,11 +10,13 @@ import { newestFirst, otherWaits, waitingGates } from "../model/list-filters.ts"
 import { listPath, withQuery } from "../model/paths.ts";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ArchiveError, ErrorMessage } from "../parts/error-message.tsx";
+import { LastResult } from "../parts/last-result.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { plottedRuns, RunPlot } from "../parts/run-plot.tsx";
 import { Scheduled } from "../parts/scheduled.tsx";
 import { StartForm } from "../parts/start-form.tsx";
 import { Table } from "../parts/table.tsx";
+import { Ago } from "../parts/time.tsx";
 import { WorkflowGraph } from "../parts/workflow-graph.tsx";
 import { workflowRunColumns } from "./workflow-runs.tsx";
 
@@ -48,6 +50,12 @@ function WorkflowDetails({ workflow: { metadata, spec, status } }: { readonly wo
   return (
     <>
       <h1>{name}</h1>
+      {status?.lastRun !== undefined && (
+        <p>
+          Last result: <LastResult metadata={metadata} status={status} /> <Ago time={status.lastRun.completionTime} />.
+          Last success: {status.lastSuccessTime === undefined ? "never" : <Ago time={status.lastSuccessTime} />}.
+        </p>
+      )}
       {invalid !== undefined && (
         <p class="notice bad">
           <strong>This Workflow is invalid.</strong> {invalid.message}

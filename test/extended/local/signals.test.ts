@@ -88,6 +88,7 @@ const usingTheCluster = [
   ],
   ...["run", "get", "watch", "suspend", "resume", "stop", "terminate", "retry"].map((verb) => `workflow ${verb} a`),
   ...["workflow usage a", "workflow list-archived", "workflow delete-archived a"],
+  "workflow backfill a --from 2026-01-01",
   ...["function deploy greet.py", "function call a"],
   ...["function scale a --replicas 2", "function history a", "function rollback a"],
   ...["artifact list a", "artifact download a b", "explain run a", "doctor", "version"],

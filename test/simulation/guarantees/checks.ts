@@ -23,6 +23,7 @@ export const guaranteeChecks = {
   "one member of a concurrency group is in progress": 7,
   "one member of a concurrency group has processes": 7,
   "a scheduled run follows its entry's policy": 8,
+  "a called run has its caller's scheduled time": 8,
 } as const;
 
 export type GuaranteeCheck = keyof typeof guaranteeChecks;

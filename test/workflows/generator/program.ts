@@ -57,6 +57,8 @@ export function generateProgram(dice: Dice, options: ProgramOptions): Program {
     ...(dice.chance(grouping > 0 ? 0.4 : 0.1) && { parallelism: dice.int(1, 2) }),
     ...(dice.chance(0.04) && { suspend: true }),
   };
+  if (dice.chance(0.5)) run.scheduledTime = "2026-03-01T00:30:00+01:00";
+  for (const workflow of Object.values(workflows)) if (dice.chance(0.1)) workflow.timeout = `${dice.int(1, 12)}250ms`;
   return { actions, workflows, run };
 }
 

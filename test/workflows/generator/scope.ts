@@ -25,7 +25,10 @@ export interface Scope {
   readonly tests: readonly string[];
 }
 
-export const runScope: Scope = { values: ["run.attempt"], tests: ["run.attempt == 1"] };
+export const runScope: Scope = {
+  values: ["run.attempt", "(run.scheduled-date || 'manual')"],
+  tests: ["run.attempt == 1"],
+};
 
 export const mergeScopes = (...scopes: readonly Scope[]): Scope => ({
   values: scopes.flatMap(({ values }) => values),

@@ -28,7 +28,11 @@ export function applyRetry(
 ): StoredRun | undefined {
   const { workflow } = old;
   const inputs = resolveInputs(declarationsOf(workflow), { ...old.inputs, ...retry.inputs });
-  const next = { ...newRunState(workflow, inputs), attempt: old.attempt + 1, attempts: old.attempts };
+  const next = {
+    ...newRunState(workflow, inputs, old.scheduledTime),
+    attempt: old.attempt + 1,
+    attempts: old.attempts,
+  };
   /** The old results, with the new inputs and attempt number. */
   const current = { ...next, jobs: old.jobs };
   const ids = Object.keys(workflow.jobs);

@@ -54,6 +54,7 @@ export interface Gate {
 /** One attempt of a WorkflowRun. */
 export interface RunState extends Environment {
   readonly workflow: WorkflowSpec;
+  readonly scheduledTime: string;
   readonly inputs: Contexts;
   readonly attempt: number;
   /** A Retry has changed an input of the top-level run. */
@@ -133,9 +134,14 @@ export function resultsContext(results: Iterable<readonly [string, JobResult]>):
   return Object.fromEntries(entries);
 }
 
-export function runContexts({ inputs, attempt, jobs }: Pick<RunState, "inputs" | "attempt" | "jobs">): Contexts {
+export function runContexts({
+  inputs,
+  attempt,
+  jobs,
+  scheduledTime,
+}: Pick<RunState, "scheduledTime" | "inputs" | "attempt" | "jobs">): Contexts {
   const needs = resultsContext(jobs);
-  return { inputs, run: { attempt }, needs, jobs: needs };
+  return { inputs, run: { attempt, "scheduled-date": scheduledTime.split("T")[0] }, needs, jobs: needs };
 }
 
 /** Reports whether a result keeps the run from succeeding. */
@@ -154,7 +160,8 @@ export function required<T>(value: T | undefined): T {
 }
 
 /** Returns the state of a run before its first attempt. */
-export const newRunState = (workflow: WorkflowSpec, inputs: Contexts) => ({
+export const newRunState = (workflow: WorkflowSpec, inputs: Contexts, scheduledTime = "") => ({
+  scheduledTime,
   workflow,
   inputs,
   attempt: 1,

@@ -5,7 +5,7 @@ import { type Contexts, renderAll, type Strings, tryEvaluate } from "./expressio
 import { downloadsOf, findDownloads } from "./script.ts";
 import { canStartWork, type JobResult, newRunState, type RunState, required } from "./state.ts";
 import { runSteps } from "./steps.ts";
-import { anyOf, never, type Predicate, type Task, timeoutOf } from "./timeline.ts";
+import { anyOf, type Predicate, type Task, timeoutOf } from "./timeline.ts";
 import { declarationsOf, resolveInputs, withOutputs } from "./values.ts";
 
 /** A job, or one instance of a matrix. */
@@ -62,14 +62,17 @@ function* runCall(
     yield isCancelled;
     yield run.time.latency();
   }
+  const timeoutMs = timeoutOf(workflow);
+  const hasTimedOut = run.time.after(timeoutMs && timeoutMs + run.time.drawLatency(1));
   const result = yield* runWorkflow({
     ...run,
-    ...newRunState(workflow, resolveInputs(declarationsOf(workflow), given)),
+    ...newRunState(workflow, resolveInputs(declarationsOf(workflow), given), run.scheduledTime),
     isSuspended: () => !canStartWork(run)(),
-    isStopping: run.time.spawn(propagateStop()),
-    hasTimedOut: never,
+    isStopping: anyOf(hasTimedOut, run.time.spawn(propagateStop())),
+    hasTimedOut,
     hasChangedInputs: run.hasChangedInputs,
   });
+  if (hasTimedOut()) run.applied.add("job: its called Workflow times out");
   yield run.time.latency();
   return isCancelled() ? { ...result, phase: "Cancelled" } : result;
 }

@@ -17,7 +17,7 @@ import { hasForm } from "../../plain/model.ts";
 import { plainTriggers } from "../../plain/triggers.ts";
 import type { Compiled, ConcurrencyPlan, JobPlan, StepPlan, Where, WorkflowPlan } from "../../plan.ts";
 import type { Scalar } from "../../runner-protocol.ts";
-import { scheduleErrors } from "../../schedule.ts";
+import { scheduleErrors } from "../../scheduled-run.ts";
 import { checkUsedName } from "../../used-name.ts";
 import { type Uses, useErrors } from "../../uses.ts";
 import { expressionsIn, GithubExpressionError } from "../expression.ts";
