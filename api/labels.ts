@@ -35,6 +35,8 @@ export const labels = {
   scheduleId: "workflows.kruntimes.io/schedule-id",
   /** On a WorkflowRun that a backfill started, the `id` of its entry in the Workflow's `status.schedules`. */
   backfill: "workflows.kruntimes.io/backfill",
+  /** Set to `webhook` on a WorkflowRun that `on.webhook` started. */
+  trigger: "workflows.kruntimes.io/trigger",
   actor: "workflows.kruntimes.io/actor",
   action: "workflows.kruntimes.io/action",
   creator: "workflows.kruntimes.io/creator",
@@ -56,6 +58,8 @@ export const annotations = {
   actor: "workflows.kruntimes.io/actor",
   /** On a Run, Function, Batch or WorkflowRun, the user whose share of a Runtime it uses. Admission sets and protects it. */
   submitter: "kruntimes.io/submitter",
+  /** On a WorkflowRun that `on.webhook` started, JSON with `authentication`, and the unverified `sender`, `event` and `id`. */
+  delivery: "workflows.kruntimes.io/delivery",
   /** On a Batch, the local base directory of its input files, if the client inferred it from a list of paths. */
   inferredBaseDir: "kruntimes.io/inferred-base-dir",
   /** On an object that a client created with an idempotency key, a hash of the request. */

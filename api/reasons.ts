@@ -79,8 +79,8 @@ const failures = {
   ],
   ArtifactStoreUnavailable: ["The artifact store did not respond in time.", "Check the store's volume or bucket."],
   SecretNotAvailable: [
-    "A Secret or ConfigMap that the Run refers to is not available.",
-    "Add the Secret or ConfigMap to spec.secrets or spec.configMaps of the Runtime, and check that it has the required keys.",
+    "A Secret, ConfigMap or ServiceAccount token that the Run needs is not available.",
+    "Add the Secret or ConfigMap to spec.secrets or spec.configMaps of the Runtime, and check that it has the required keys. For a token, check spec.identity of the Runtime and the permission of its agent.",
   ],
   WorkspaceLost: [
     "The Pod that held the workspace no longer exists, so the workspace's files are lost.",

@@ -115,6 +115,10 @@ spec:
                   message: isolation cannot be changed; create a new object instead
                   fieldPath: .isolation
                   reason: FieldValueForbidden
+                - rule: "has(self.identity) ? has(oldSelf.identity) && self.identity == oldSelf.identity : !has(oldSelf.identity)"
+                  message: identity cannot be changed; create a new object instead
+                  fieldPath: .identity
+                  reason: FieldValueForbidden
                 - rule: "has(self.priority) ? has(oldSelf.priority) && self.priority == oldSelf.priority : !has(oldSelf.priority)"
                   message: priority cannot be changed; create a new object instead
                   fieldPath: .priority
@@ -1104,6 +1108,16 @@ spec:
                   type: string
                   enum:
                     - Pod
+                identity:
+                  description: Requests a token of the ServiceAccount in the Runtime's `identity`. The token is in the file `$KRUNTIME_IDENTITY_DIR/token`. Use `{}` for the Kubernetes API.
+                  type: object
+                  properties:
+                    audience:
+                      description: One of the Runtime's `identity.audiences`. If not set, the token is for the Kubernetes API, and `KUBECONFIG` is set.
+                      type: string
+                      pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                      minLength: 1
+                      maxLength: 512
                 priority:
                   description: Scheduling priority. Runs with a higher priority are scheduled first. Defaults to 0.
                   type: integer

@@ -494,6 +494,29 @@ spec:
                       additionalProperties:
                         type: string
                         maxLength: 2048
+                identity:
+                  description: A ServiceAccount for the Runs and jobs that set `identity`. Everyone who can start work in the namespace can use it. Both the author of the Runtime and the ServiceAccount `runtime-NAME` need permission to create its tokens. A change replaces the Pods.
+                  type: object
+                  required:
+                    - serviceAccountName
+                  properties:
+                    serviceAccountName:
+                      description: Name of a ServiceAccount in the same namespace. It must not belong to kruntimes.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    audiences:
+                      description: Audiences that Runs and jobs can request in addition to the Kubernetes API.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: An audience, such as `vault`.
+                        type: string
+                        pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                        minLength: 1
+                        maxLength: 512
                 secrets:
                   description: Names of the Secrets that Runs may refer to. They are mounted only into the kruntimes agent container.
                   type: array

@@ -219,6 +219,16 @@ spec:
                                 anyOf:
                                   - type: integer
                                   - type: string
+                      identity:
+                        description: Requests a token of the ServiceAccount in the Runtime's `identity`. The token is in the file `$KRUNTIME_IDENTITY_DIR/token`. Use `{}` for the Kubernetes API.
+                        type: object
+                        properties:
+                          audience:
+                            description: One of the Runtime's `identity.audiences`. If not set, the token is for the Kubernetes API, and `KUBECONFIG` is set.
+                            type: string
+                            pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                            minLength: 1
+                            maxLength: 512
                       isolation:
                         description: With `Pod`, the steps run in a dedicated Pod, which is deleted when the job ends. With `None`, they run in a shared Pod. The default is set by the Runtime's `isolatedPods.defaultForJobs`.
                         type: string

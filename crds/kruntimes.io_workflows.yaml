@@ -226,6 +226,16 @@ spec:
                                 anyOf:
                                   - type: integer
                                   - type: string
+                      identity:
+                        description: Requests a token of the ServiceAccount in the Runtime's `identity`. The token is in the file `$KRUNTIME_IDENTITY_DIR/token`. Use `{}` for the Kubernetes API.
+                        type: object
+                        properties:
+                          audience:
+                            description: One of the Runtime's `identity.audiences`. If not set, the token is for the Kubernetes API, and `KUBECONFIG` is set.
+                            type: string
+                            pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                            minLength: 1
+                            maxLength: 512
                       isolation:
                         description: With `Pod`, the steps run in a dedicated Pod, which is deleted when the job ends. With `None`, they run in a shared Pod. The default is set by the Runtime's `isolatedPods.defaultForJobs`.
                         type: string
@@ -545,7 +555,7 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                 "on":
-                  description: Triggers of the Workflow. kruntimes reads `schedule`, and the inputs of `workflow_dispatch` and `workflow_call`.
+                  description: Triggers of the Workflow. kruntimes reads `schedule`, `webhook`, and the inputs of `workflow_dispatch` and `workflow_call`.
                   x-kubernetes-preserve-unknown-fields: true
                 "true":
                   description: Alias for `on`. YAML 1.1 parsers, including kubectl, read an unquoted `on` key as `true`.

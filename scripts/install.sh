@@ -67,7 +67,7 @@ runtimes+=(--set-string "imageRegistry=$registry,imageTag=$tag")
 if [ -n "$arch" ]; then
   selector="nodeSelector.kubernetes\\.io/arch=$arch"
   runtimes+=(--set "$selector")
-  for component in scheduler controller webhook runExtensionAPI console gateway; do platform+=(--set "$component.$selector"); done
+  for component in scheduler controller webhook runExtensionAPI console gateway receiver; do platform+=(--set "$component.$selector"); done
 fi
 
 # Without this check, the store's volume would stay pending until the timeout.

@@ -20,6 +20,7 @@ export interface ChildRunInput {
   readonly job: string;
   readonly runtime: string;
   readonly resources?: RunSpec["resources"] | undefined;
+  readonly identity?: RunSpec["identity"] | undefined;
   readonly step: StepPlan;
   /** For a step of an Action, the name of the step that uses the Action. */
   readonly parent?: string | undefined;
@@ -97,6 +98,7 @@ export function stepRun(input: Omit<ChildRunInput, "language" | "values" | "env"
       runtime,
       ...spec,
       ...(input.resources && { resources: input.resources }),
+      ...(input.identity && { identity: input.identity }),
       workspace: { name: input.workspace, kind: "PersistentWorkspace", apiGroup: apiVersion },
       ...(step.timeout === undefined ? {} : { timeout: step.timeout }),
       ...(step.retry === undefined

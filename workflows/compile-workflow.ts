@@ -22,6 +22,7 @@ import { withStepLimit } from "./run-size.ts";
 import { scheduleErrors } from "./scheduled-run.ts";
 import { stepKind } from "./steps/kinds.ts";
 import type { Uses } from "./uses.ts";
+import { compileWebhook } from "./webhook-trigger.ts";
 
 export { compileAction, compilingAction } from "./compile-action.ts";
 export type { Compiled, JobPlan, Where, WorkflowPlan } from "./plan.ts";
@@ -97,6 +98,7 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
   errors.push(
     ...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(where.path, "on", "schedule", at))),
   );
+  if (on.webhook) compileWebhook(on.webhook, inputs, where.path, errors);
   const context = { jobs, graph, inputs: inputNames, variables: [...env.keys()], uses, where };
   const plans = new Map<string, JobPlan>();
   for (const id of graph.order) {

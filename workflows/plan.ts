@@ -150,6 +150,7 @@ export interface StepsWork {
   readonly isolation?: JobSpec["isolation"];
   /** Copied to the Run of each step. */
   readonly resources?: JobSpec["resources"];
+  readonly identity?: JobSpec["identity"];
   readonly steps: readonly StepPlan[];
 }
 

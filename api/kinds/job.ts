@@ -4,6 +4,7 @@ import { maxIdentityLength } from "../identity.ts";
 import { AnyValue, AtomicList, Duration, Enum, MapOf, Opaque, WorkingPath } from "../schema.ts";
 import { itemSettings } from "./chunk.ts";
 import { Limits } from "./limits.ts";
+import { IdentityRequest } from "./program-identity.ts";
 
 /** The pattern for job IDs and step names. */
 export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
@@ -325,6 +326,7 @@ export const JobSpec = Type.Object(
         { description: "Resources that the job can use." },
       ),
     ),
+    identity: Type.Optional(IdentityRequest),
     isolation: Type.Optional(
       Enum(["Pod", "None"], {
         description:

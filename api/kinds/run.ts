@@ -26,6 +26,7 @@ import { ArtifactRef } from "./artifact-ref.ts";
 import { ChunkReport } from "./chunk.ts";
 import { HistoryFields } from "./history.ts";
 import { Limits, RunUsage } from "./limits.ts";
+import { IdentityRequest } from "./program-identity.ts";
 import { Mode, Source } from "./run-program.ts";
 
 export type RunPhase = (typeof runPhases)[number];
@@ -282,6 +283,7 @@ export const RunSpec = Type.Object(
           "Set this to `Pod` to give the Run a dedicated Pod. If not set, the Run shares a Pod with other Runs as capacity allows.",
       }),
     ),
+    identity: Type.Optional(IdentityRequest),
     priority: Type.Optional(
       Type.Integer({
         description: "Scheduling priority. Runs with a higher priority are scheduled first. Defaults to 0.",
@@ -338,6 +340,7 @@ export const RunSpec = Type.Object(
         "affinity",
         "resources",
         "isolation",
+        "identity",
         "priority",
         "env",
         "retryPolicy",

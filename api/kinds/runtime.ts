@@ -13,6 +13,7 @@ import {
   Quantity,
 } from "../schema.ts";
 import { Limits } from "./limits.ts";
+import { RuntimeIdentity } from "./program-identity.ts";
 
 /** The core/v1 volume sources that a workspace may use. Kubernetes defines their contents. */
 export const workspaceVolumeSources = [
@@ -415,6 +416,7 @@ export const RuntimeSpec = Type.Object(
         { description: "Settings of the ServiceAccount `runtime-NAME`, which the controller creates for the Pods." },
       ),
     ),
+    identity: Type.Optional(RuntimeIdentity),
     secrets: Type.Optional(
       NameList(
         "Names of the Secrets that Runs may refer to. They are mounted only into the kruntimes agent container.",

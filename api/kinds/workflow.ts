@@ -13,7 +13,7 @@ export const WorkflowSpec = Type.Object(
     on: Type.Optional(
       AnyValue({
         description:
-          "Triggers of the Workflow. kruntimes reads `schedule`, and the inputs of `workflow_dispatch` and `workflow_call`.",
+          "Triggers of the Workflow. kruntimes reads `schedule`, `webhook`, and the inputs of `workflow_dispatch` and `workflow_call`.",
       }),
     ),
     true: Type.Optional(

@@ -133,6 +133,8 @@ runtimes:
     secrets: []
     # Names of the ConfigMaps in this namespace that Runs may refer to.
     configMaps: []
+    # A ServiceAccount for programs, for example `{ serviceAccountName: deployer, audiences: [vault] }`. See docs/concepts/identity.md.
+    identity: {}
     # The ServiceAccount `runtime-NAME`, which the Pods use.
     serviceAccount:
       # Annotations for the ServiceAccount, for example `{ eks.amazonaws.com/role-arn: ARN }`.

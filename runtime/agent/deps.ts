@@ -11,6 +11,7 @@ import type { References } from "#runtime/references/port.ts";
 import type { GitFetcher } from "#runtime/source/port.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import type { CacheKeeper } from "./caches/cache-keeper.ts";
+import type { TokenIssuer } from "./identity/token-issuer.ts";
 import type { LogKeeper } from "./logs/log-keeper.ts";
 import type { Semaphore } from "./semaphore.ts";
 
@@ -58,6 +59,8 @@ export interface AgentDeps extends KubeDeps {
   readonly oneRun?: OneRun;
   readonly git: GitFetcher;
   readonly references: References;
+  /** Absent when the Runtime has no identity for programs. */
+  readonly issuer?: TokenIssuer | undefined;
   readonly sink: LogSink;
   readonly self: AgentIdentity;
   /** The endpoint of sessions and functions. Absent if the agent has no port for them. */

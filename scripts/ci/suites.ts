@@ -43,6 +43,12 @@ const suites: Readonly<Record<string, readonly string[]>> = {
   gvisor: [...long("gvisor"), "{runtime,lib/files,controllers/runtime-pool}/**"],
   clients: [...long("client"), "{sdk,gateway,extension-api,test/clients}/**"],
   functions: [...long("functions"), "**/{function,functions}/**"],
+  webhooks: [
+    ...long("webhooks"),
+    "{gateway/webhooks,runtime/agent/identity}/**",
+    "workflows/webhook-trigger.ts",
+    "docs/tasks/{alert-runbook,gitea-build}.md",
+  ],
   archive: [...long("archive"), "{controllers,extension-api,lib}/archive/**", "controllers/workflow-restore/**"],
   upgrade: [...long("upgrade"), ...agentProtocol, "{crds,machines,lib/stores,controllers/runtime-pool}/**"],
   install: [

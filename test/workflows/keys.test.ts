@@ -22,6 +22,7 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
     "Workflow.defaults",
     "job.defaults",
     "job.resources",
+    "job.identity",
     "job.container",
     "job.services",
     "step.shell",

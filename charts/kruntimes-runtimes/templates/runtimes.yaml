@@ -14,7 +14,7 @@ spec:
   {{- if not (or (kindIs "invalid" $runtime.replicas) (hasKey ($runtime.autoscaling | default dict) "minReplicas")) }}
   replicas: {{ $runtime.replicas }}
   {{- end }}
-  {{- range $field := list "autoscaling" "isolatedPods" "rollout" "disruptionBudget" "agent" "defaultLimits" }}
+  {{- range $field := list "autoscaling" "isolatedPods" "rollout" "disruptionBudget" "agent" "defaultLimits" "identity" }}
   {{- with get $runtime $field }}
   {{ $field }}:
     {{- toYaml . | nindent 4 }}

@@ -132,7 +132,7 @@ test("every task page is tested here or on Kubernetes", async () => {
     "github-workflow",
     "schedule-workflow",
   ];
-  const onKubernetes = ["install", "kind", "own-image", "s3-artifacts"];
+  const onKubernetes = ["alert-runbook", "gitea-build", "install", "kind", "own-image", "s3-artifacts"];
   const pages = await readdir(join(root, "docs/tasks"));
   const onBoth = ["nightly-job", "process-files", "batch-workflow"];
   expect(pages.sort()).toEqual([...here, ...onKubernetes, ...onBoth].map((name) => `${name}.md`).sort());
