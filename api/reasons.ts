@@ -300,6 +300,10 @@ const action = {
     "There are no jobs to retry.",
     "To rerun a job that succeeded, use krt workflow retry NAME --job JOB.",
   ],
+  CannotContinueJob: [
+    "A Retry with fromFailedStep includes a job that cannot continue from its failed step. Nothing was changed.",
+    "To repeat all steps of the failed jobs, use krt workflow retry NAME. To continue only the other jobs, select them with --node-field-selector.",
+  ],
   InvalidNodeFieldSelector: [
     "The selector is malformed or uses an unknown field.",
     "Use the fields name, job, step, displayName, phase or type, with the operator = or !=.",
@@ -528,6 +532,15 @@ export const finalRunFailures: ReadonlySet<RunFailureReason> = new Set([
 
 /** Failures that may not recur on another attempt. These are the valid values of `retryPolicy.retryableReasons`. */
 export const retryableRunFailures = runFailureReasons.filter((reason) => !finalRunFailures.has(reason));
+
+/** Which of these reasons a job reports for a lost Pod depends on timing, so `retry` selects all of them as `PodLost`. */
+export const podLossReasons: readonly RunFailureReason[] = ["PodDeleted", "PodEvicted", "NodeLost", "WorkspaceLost"];
+
+/** The valid values of `retry.reasons` in a job or step. */
+export const retryReasons = [
+  "PodLost" as const,
+  ...retryableRunFailures.filter((reason) => !podLossReasons.includes(reason)),
+];
 
 /** The reasons grouped by subject, in the order of the reference. */
 export const reasonGroups: readonly { readonly title: string; readonly reasons: readonly Reason[] }[] = [

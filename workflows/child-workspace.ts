@@ -1,5 +1,5 @@
 import type { PersistentWorkspace, WorkspacePod } from "#api/kinds/persistent-workspace.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiVersion, workspaceFinalizer } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { jobWorkspaceName } from "#api/names.ts";
@@ -15,6 +15,8 @@ export interface ChildWorkspaceInput {
   readonly jobAttempt: number;
   /** The number of names already tried that belonged to other objects. */
   readonly collision?: number;
+  /** The Retry that reopened the job, which can pass on the workspace of an earlier attempt. */
+  readonly opened?: JobStatus["opened"];
 }
 
 /**
@@ -47,7 +49,9 @@ export function childWorkspaceName({
   job,
   jobAttempt,
   collision = 0,
+  opened,
 }: Omit<ChildWorkspaceInput, "job"> & { readonly job: { readonly id: string } }): string {
+  if (opened?.workspace !== undefined && opened.attempt === jobAttempt && collision === 0) return opened.workspace;
   return jobWorkspaceName({
     workflowRun: owner.metadata.name,
     workflowRunUID: owner.metadata.uid,
@@ -55,4 +59,17 @@ export function childWorkspaceName({
     jobAttempt,
     collision,
   });
+}
+
+/** Returns why the workspace of a finished job cannot run more commands, or undefined if it can. */
+export function whyNotReusable(workspace: PersistentWorkspace | undefined): string | undefined {
+  if (
+    workspace === undefined ||
+    workspace.metadata.deletionTimestamp !== undefined ||
+    workspace.status?.phase === "Released"
+  )
+    return "its workspace no longer exists";
+  if (workspace.spec.mode === "DedicatedPod") return "its workspace is deleted with its dedicated Pod";
+  if (workspace.status?.phase === "Lost") return "its Pod was lost, along with its files";
+  return workspace.status?.phase === "Bound" ? undefined : "its workspace is not bound to a Pod";
 }

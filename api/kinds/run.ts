@@ -27,6 +27,7 @@ import { ChunkReport } from "./chunk.ts";
 import { HistoryFields } from "./history.ts";
 import { Limits, RunUsage } from "./limits.ts";
 import { IdentityRequest } from "./program-identity.ts";
+import { backoffFields, ExitCodes } from "./retry.ts";
 import { Mode, Source } from "./run-program.ts";
 
 export type RunPhase = (typeof runPhases)[number];
@@ -183,17 +184,15 @@ export const RetryPolicy = Type.Object(
         default: 1,
       }),
     ),
-    backoff: Type.Optional(
-      Duration(
-        "Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.",
-      ),
-    ),
+    ...backoffFields(),
     retryableReasons: Type.Optional(
       AtomicList(Enum(retryableRunFailures), {
-        description: "Failure reasons to retry. If empty, all retryable failures are retried.",
+        description:
+          "Failure reasons to retry. If empty, and `retryableExitCodes` is not set, all retryable failures are retried.",
         maxItems: 32,
       }),
     ),
+    retryableExitCodes: ExitCodes("retryableReasons"),
   },
   { description: "How to retry the Run after a failed attempt." },
 );

@@ -249,6 +249,12 @@ export const JobStatus = Type.Object({
           minimum: 1,
         }),
         attempt: Type.Integer({ description: "Number of the job's first attempt after the Retry.", minimum: 1 }),
+        workspace: Type.Optional(
+          Type.String({
+            description: "The earlier workspace in which this attempt continues, if the Retry set `fromFailedStep`.",
+            maxLength: 253,
+          }),
+        ),
         batch: Type.Optional(
           Type.Object(
             {
@@ -362,6 +368,7 @@ const ActionHistoryEntry = Type.Object({
   at: Time("Time at which the WorkflowAction was applied."),
   attempt: Type.Integer({ description: "Attempt of the run. For a Retry, this is the new attempt.", minimum: 1 }),
   gates: Type.Optional(Type.String({ description: "Gates that were approved or rejected.", maxLength: 512 })),
+  fromFailedStep: Type.Optional(Type.Boolean({ description: "True if a Retry continued a job from its failed step." })),
   changedInputs: Type.Optional(Type.Boolean({ description: "True if a Retry changed the value of an input." })),
 });
 export type ActionHistoryEntry = Static<typeof ActionHistoryEntry>;

@@ -11,6 +11,7 @@ import { type AddCommand, rejectUnknownCommands, withExamples } from "./command.
 import { addWorkflowActions } from "./workflow-act.ts";
 import { addWorkflowArchive } from "./workflow-archive.ts";
 import { addWorkflowBackfill } from "./workflow-backfill.ts";
+import { addWorkflowExec } from "./workflow-exec.ts";
 import { addWorkflowImport } from "./workflow-import.ts";
 import { addWorkflowLint } from "./workflow-lint.ts";
 import { addWorkflowRun } from "./workflow-run.ts";
@@ -32,6 +33,7 @@ export const addWorkflow: AddCommand = (parent, env, end) => {
     addWorkflowVerbs,
     addWorkflowWatch,
     addWorkflowUsage,
+    addWorkflowExec,
     addWorkflowActions,
     addWorkflowArchive,
   ])

@@ -81,6 +81,7 @@ export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
   explain: ["reason", "runOrWorkflowRun"],
   completion: ["shell"],
   "local run": ["file"],
+  "workflow exec": [workflowRun],
   "workflow usage": [workflowRun],
   "workflow delete-archived": [workflowRun],
   "workflow lint": ["file"],

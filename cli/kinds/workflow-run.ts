@@ -31,8 +31,14 @@ export const describe = async (run: WorkflowRun, cluster: ClusterContext): Promi
 
 function actionLines({ status }: WorkflowRun): string[] {
   const rows = (status?.actionHistory ?? []).map(
-    ({ at, attempt, action, user = unknownUser, gates = "", changedInputs }) =>
-      [at.replace(/\.\d+/, ""), String(attempt), action, user, changedInputs ? "changed inputs" : gates].map(printable),
+    ({ at, attempt, action, user = unknownUser, gates = "", changedInputs, fromFailedStep }) =>
+      [
+        at.replace(/\.\d+/, ""),
+        String(attempt),
+        action,
+        user,
+        changedInputs ? "changed inputs" : fromFailedStep ? "from the failed step" : gates,
+      ].map(printable),
   );
   return table(["TIME", "ATTEMPT", "ACTION", "USER", "DETAILS"], rows);
 }

@@ -44,19 +44,28 @@ export const jobMachine = jobSetup.createMachine({
           description: "The job lets the started jobs finish first. It has no workspace yet.",
           meta: { writer: "controller" },
         },
-        CANNOT_START: failsToStart(updates.close),
-        INPUTS_RESOLVED: {
-          target: "Queued",
-          actions: [write(updates.ready), "createWorkspace"],
-          description:
-            "The job's dependencies are satisfied. Its steps are added to the status, and its workspace is created.",
-          meta: { writer: "controller" },
-        },
+        CANNOT_START: failsToStart(updates.end),
+        INPUTS_RESOLVED: [
+          {
+            guard: "keptStepsLeftFiles",
+            target: "Queued",
+            description:
+              "The job continues from its failed step. No workspace is created, so the job fails if its files no longer exist.",
+            meta: { writer: "controller" },
+          },
+          {
+            target: "Queued",
+            actions: [write(updates.ready), "createWorkspace"],
+            description:
+              "The job's dependencies are satisfied. Its steps are added to the status, and its workspace is created.",
+            meta: { writer: "controller" },
+          },
+        ],
       },
     },
     Queued: {
       description:
-        "The job is ready. It is waiting for a free slot under spec.parallelism, or for the start time of its next attempt. Its workspace exists or is being created.",
+        "The job is ready. It is waiting for a free slot under spec.parallelism, or for the start time of its next attempt. Its workspace is created at most a minute before that time.",
       on: {
         CANCEL: endsQueued,
         ...whileQueued,

@@ -86,15 +86,18 @@ export const jobSetup = setup({
       hasStopped(context.status, end) && updates.isCancelReason(context.status.reason),
     /** The run, or a run that called it, is suspended. */
     runIsSuspended: (_, { isSuspended }: { isSuspended: boolean }) => isSuspended,
-    /** A step or an output has failed, `retry` allows another attempt, and nobody rejected or stopped the work. */
+    /** A step or an output has failed, `retry` allows another attempt for this cause, and nobody rejected or stopped the work. */
     failedWithAttemptsLeft: ({ context }, end: StepsFinished) =>
       hasFailed(context.status, end) && hasAttemptsLeft(context.status, end),
-    /** The next step needs the lost files, `retry` allows another attempt, and nobody rejected or stopped the work. */
+    /** The next step needs the lost files, `retry` allows another attempt for this cause, and nobody rejected or stopped the work. */
     blockedWithAttemptsLeft: ({ context }, end: updates.RetryFacts) =>
-      hasStepToStart(context.status.steps ?? []) && hasAttemptsLeft(context.status, end),
-    /** No step is active or may still clean up, `retry` allows another attempt, and nobody rejected or stopped the work. */
+      hasStepToStart(context.status.steps ?? []) &&
+      hasAttemptsLeft({ ...context.status, reason: "WorkspaceLost" }, end),
+    /** No step is active or may still clean up, `retry` allows another attempt for this cause, and nobody rejected or stopped the work. */
     stoppedWithAttemptsLeft: ({ context }, end: CleanupFacts & updates.RetryFacts) =>
       hasStopped(context.status, end) && hasAttemptsLeft(context.status, end),
+    /** A Retry from the failed step has kept steps whose files are in the existing workspace. */
+    keptStepsLeftFiles: ({ context }) => !noStepEnded(context.status.steps ?? []),
     /** A step has yet to start. */
     aStepIsWaiting: ({ context }) => (context.status.steps ?? []).some(({ phase }) => phase === "Waiting"),
     /** Only skipped steps have ended, so no files can be lost. */
@@ -104,8 +107,6 @@ export const jobSetup = setup({
       noStepEnded(context.status.steps ?? []) && (context.status.steps ?? []).some(isActive),
     /** No step has ended, and not every name has been tried. */
     canReplaceWorkspace: ({ context }) => noStepEnded(context.status.steps ?? []) && hasNamesLeft(context.status),
-    /** Not every name has been tried. */
-    hasNamesLeft: ({ context }) => hasNamesLeft(context.status),
   },
 });
 

@@ -23,7 +23,8 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
     isolatedPods: { max: 64 },
     artifactStore: storeIn("artifacts"),
   };
-  using calm = await calmWorld(runtime, 10);
+  // No workspace expires before a Retry from the failed step.
+  using calm = await calmWorld(runtime, 10, undefined, 86_400);
   const { world } = calm;
   await world.user.of(persistentVolumeClaims).create({
     metadata: { name: "artifacts", namespace },

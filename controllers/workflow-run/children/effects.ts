@@ -16,6 +16,7 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, isForbidden, isNotFound, isOverQuota, StatusError } from "#kube/transport.ts";
+import { workspaceDueTime } from "#machines/job/retry.ts";
 import { clip } from "#machines/lib/text.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import { childWorkspace } from "#workflows/child-workspace.ts";
@@ -79,13 +80,13 @@ export function createEffects(
         return options.freeze(observed.run, effect.name);
       case "createWorkspace": {
         const context = contextOf(observed, effect.job);
-        if (context === undefined) return;
+        if (context === undefined || !context.hasPassed(workspaceDueTime(context.jobStatus))) return;
         const { attempt, collision } = effect;
         const runtime = runtimeNameOf(context);
         if (!runtime.ok) return;
         const job = { id: effect.job, runsOn: runtime.value };
         const planned = podOf(context, runtime.value);
-        const input = { owner: observed.run, job, jobAttempt: attempt, collision };
+        const input = { owner: observed.run, job, jobAttempt: attempt, collision, opened: context.jobStatus.opened };
         const workspace = childWorkspace({ ...input, pod: planned.ok ? planned.pod : undefined });
         // The Runtime has changed since the job was checked.
         if (!planned.ok) return refuse(observed, workspace, planned.message);
@@ -220,13 +221,26 @@ export function createEffects(
     return Math.min(options.workspaceTtlSeconds, Math.floor(idleMs / 1000));
   }
 
+  /** This write makes a concurrent expiry conflict. If the workspace has expired first, the job fails with WorkspaceLost. */
+  function reclaim(workspace: PersistentWorkspace, attempt: number): Promise<void> {
+    const metadata = { uid: workspace.metadata.uid, labels: { [labels.attempt]: String(attempt) } };
+    return patchChild(workspaceClient, informers.workspaces, workspace, {
+      metadata,
+      spec: { ttlSecondsAfterUnused: null },
+    });
+  }
+
   async function follow(observed: ObservedState, status: WorkflowRunStatus): Promise<void> {
-    const { abandoned, unneeded } = followUps(observed, status);
+    const { abandoned, unneeded, reclaimed } = followUps(observed, status);
     const known = options.waitingActions(observed.run);
     // An action should not wait until hundreds of workspaces have their TTL. The reconcile that handles the action continues with
     // them.
     const hasNewAction = () => options.waitingActions(observed.run).some((uid) => !known.includes(uid));
     const tasks = [
+      ...reclaimed.map(({ workspace, attempt }) => ({
+        name: workspace.metadata.name,
+        do: () => reclaim(workspace, attempt),
+      })),
       ...abandoned.map((run) => ({ name: run.metadata.name, do: () => cancel(run, observed) })),
       ...unneeded.map((workspace) => ({
         name: workspace.metadata.name,

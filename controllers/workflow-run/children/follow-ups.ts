@@ -15,6 +15,8 @@ export interface FollowUps {
   readonly abandoned: readonly Run[];
   /** The workspaces of finished job attempts. They get their TTL now, and not earlier. */
   readonly unneeded: readonly PersistentWorkspace[];
+  /** The workspaces in which a Retry continues a job. They lose their TTL, and get the number of the new attempt. */
+  readonly reclaimed: readonly { readonly workspace: PersistentWorkspace; readonly attempt: number }[];
 }
 
 /** Whether the Run may still be running and has not been asked to terminate. */
@@ -35,11 +37,20 @@ export function followUps(observed: ObservedState, status: WorkflowRunStatus): F
     }
   }
   const abandoned = allOwned(observed.runs).filter((run) => needsTermination(run) && !wanted.has(run.metadata.name));
-  const unneeded = allOwned(observed.workspaces).filter((workspace) => {
+  const unneeded: PersistentWorkspace[] = [];
+  const reclaimed: FollowUps["reclaimed"][number][] = [];
+  for (const workspace of allOwned(observed.workspaces)) {
     const { [labels.job]: id = "", [labels.attempt]: attempt = 1 } = workspace.metadata.labels ?? {};
     const job = status.jobs?.[id];
     const hasFinished = job ? hasEnded(job.phase) || Number(attempt) < (job.attempt ?? 1) : hasEnded(status.phase);
-    return hasFinished && lacksTtl(workspace);
-  });
-  return { abandoned, unneeded };
+    if (
+      job?.opened?.workspace === workspace.metadata.name &&
+      job.opened.attempt === job.attempt &&
+      !hasEnded(job.phase)
+    ) {
+      if (hasFinished || workspace.spec.ttlSecondsAfterUnused !== undefined)
+        reclaimed.push({ workspace, attempt: job.attempt });
+    } else if (hasFinished && lacksTtl(workspace)) unneeded.push(workspace);
+  }
+  return { abandoned, unneeded, reclaimed };
 }

@@ -1,6 +1,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import type { jobMachine } from "#machines/job/machine.ts";
+import { workspaceDueTime } from "#machines/job/retry.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import { hasStepToStart, isActive, noStepEnded } from "#machines/work/derive.ts";
@@ -129,7 +130,7 @@ const sequenceOf = (context: JobContext): Sequence => ({
 function unusedWorkspace(context: JobContext, job: JobFields): Requested<PersistentWorkspace> | undefined {
   const stored = storedJob(context);
   const isStored = stored?.steps !== undefined && stored.attempt === job.attempt && stored.collision === job.collision;
-  if (!isStored || hasFiles(context, job)) return undefined;
+  if (!context.hasPassed(workspaceDueTime(job)) || !isStored || hasFiles(context, job)) return undefined;
   const name = workspaceNameOf(context.run, context.job.id, job);
   return { name, found: context.workspaces.get(name) ?? { kind: "absent" } };
 }

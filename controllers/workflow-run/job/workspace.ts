@@ -59,8 +59,12 @@ function writtenContainer(context: JobContext): JobContainer | undefined {
 }
 
 /** Returns the name of the workspace for a job's current attempt. */
-export function workspaceNameOf(owner: WorkflowRun, id: string, { attempt = 1, collision = 0 }: JobFields): string {
-  return childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision });
+export function workspaceNameOf(
+  owner: WorkflowRun,
+  id: string,
+  { attempt = 1, collision = 0, opened }: JobFields,
+): string {
+  return childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
 }
 
 /** Returns why a job's files are unavailable, or undefined if they exist or the workspace is still being bound. */

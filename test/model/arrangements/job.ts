@@ -202,6 +202,26 @@ function followsTwice(snapshot: AnyMachineSnapshot, event: JobEvent): JobEvent |
   return isEnd ? { ...next, retry } : next;
 }
 
+const continued: Scene<WorkflowStage, JobEvent> = {
+  name: "a job that a Retry continues from its failed step",
+  start: restoreJob({ phase: "Waiting", attempt: 2, steps: stepsAt(["Succeeded", "Waiting"]) }),
+  events: ({ value }) => (value === "Waiting" ? [ready] : []),
+  follows: (_, { type }) => (type === "INPUTS_RESOLVED" ? start : undefined),
+  async build() {
+    const stage = new WorkflowStage({ spec: alone }, ({ status }) => status?.jobs?.[subject]?.phase);
+    await stage.start();
+    await stage.exists();
+    await stage.setWorkspace(subject, { phase: "Bound", boundPod: "p", boundPodUID: "u" });
+    await stage.succeed(subject, "test");
+    await stage.fail(subject, "package");
+    await stage.until(async () => (await stage.state()) === "Failed");
+    // The Suspend keeps the job in Waiting until its path begins.
+    await Promise.all([stage.ask("Retry", { retry: { fromFailedStep: true } }), stage.ask("Suspend")]);
+    await stage.until(async () => (await stage.subject()).status?.phase === "Suspended");
+    return stage;
+  },
+};
+
 const shared = jobScenes(WorkflowStage, restoreJob, build);
 
 export const jobArrangements = arranged<WorkflowStage, JobEvent>({
@@ -210,6 +230,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
     ...shared.queue(),
     shared.suspended,
     shared.backlog,
+    continued,
     scene({ name: "a job by itself", spec: alone, events }),
     scene({
       name: "a job without a Runtime",
@@ -349,6 +370,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
     STEPS_FINISHED: noAction,
     async INPUTS_RESOLVED(stage) {
       await stage.exists();
+      if ((await stage.subject()).status?.suspended) await stage.ask("Resume");
       if (hasFirst(stage) && stage.fixture.spec.parallelism === undefined) {
         await stage.succeed("first", "test", { artifactRefs: [artifact("dist")] });
       }

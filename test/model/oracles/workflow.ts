@@ -146,15 +146,14 @@ const jobRules: Oracle = {
       "CANNOT_START",
       "INPUTS_RESOLVED",
     ),
-    Queued: always(
-      "CANCEL",
-      "EMPTY_WORKSPACE_LOST",
-      "WORKSPACE_MISSING",
-      "NAME_TAKEN",
-      "WORKSPACE_REFUSED",
-      "SLOTS_SEEN",
-      "DUE",
-    ),
+    Queued: {
+      CANCEL: true,
+      EMPTY_WORKSPACE_LOST: nothingEnded,
+      WORKSPACE_MISSING: nothingEnded,
+      NAME_TAKEN: nothingEnded,
+      WORKSPACE_REFUSED: nothingEnded,
+      ...always("SLOTS_SEEN", "DUE"),
+    },
     Running: {
       STEPS: stepsDiffer,
       ...always("STEPS_FINISHED", "CANCEL", "TIME_OUT", "WORKSPACE_LOST"),
@@ -196,6 +195,9 @@ const jobRules: Oracle = {
         has(after, "stopTime") === (after.phase === "Stopping" && (isAsked(after) || after.reason === "Timeout")),
       "a workspace is ordered only as long as no step has ended":
         !effects.includes("createWorkspace") || isRepeat || !stepsOf(before).some(hasEnded),
+      "a job that is ready keeps the steps of a Retry, or gets a workspace":
+        move.event.type !== "INPUTS_RESOLVED" ||
+        (nothingEnded(before) ? effects.includes("createWorkspace") : !differs(steps, before.steps)),
       "an attempt begins with all steps and in a workspace of its own":
         !isRepeat || (steps.every((each) => each.phase === "Waiting") && effects.includes("createWorkspace")),
       "only another attempt raises the number, by one, and the one before is remembered":
@@ -207,7 +209,7 @@ const jobRules: Oracle = {
       "a job with a bad step does not succeed":
         after.phase !== "Succeeded" || !steps.some((each) => each.phase === "Failed" && each.continued !== true),
       "steps are listed when the job is ready":
-        after.phase === "Waiting" ? !has(after, "steps") : isEnd || steps.length > 0,
+        after.phase === "Waiting" ? has(after, "steps") === has(before, "steps") : isEnd || steps.length > 0,
       "a step never disappears": steps.length >= stepsOf(before).length,
       "an artifact is never withdrawn, but by another attempt":
         isRepeat ||

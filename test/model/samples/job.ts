@@ -70,6 +70,7 @@ export const jobSamples: Samples<JobEvent> = {
   WORKSPACE_LOST: [
     { type: "WORKSPACE_LOST", outputs: { tests: "failed" }, message, now: at(15) },
     { type: "WORKSPACE_LOST", retry, message, now: at(15) },
+    { type: "WORKSPACE_LOST", retry: { ...retry, reasons: ["WorkspaceLost"] }, message, now: at(15) },
   ],
   EMPTY_WORKSPACE_LOST: [{ type: "EMPTY_WORKSPACE_LOST", message, now: at(3) }],
   WORKSPACE_MISSING: [{ type: "WORKSPACE_MISSING" }],
@@ -82,6 +83,13 @@ export const jobSamples: Samples<JobEvent> = {
 export const jobWalk: Walk = {
   samples: jobSamples,
   starts: [
+    // After a Retry from the failed step.
+    restoreJob({
+      phase: "Waiting",
+      attempt: 2,
+      opened: { runAttempt: 2, attempt: 2, workspace: "ci-build-1a2b3c4d" },
+      steps: [step("test", "Succeeded"), step("package", "Waiting")],
+    }),
     restoreJob({
       phase: "Queued",
       attempt: 1,
@@ -89,7 +97,7 @@ export const jobWalk: Walk = {
       steps: [step("test", "Waiting"), step("package", "Waiting")],
     }),
   ],
-  minimumPaths: 346,
+  minimumPaths: 384,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobSnapshot;
     const { steps, reason, collision, artifacts, continued, pauseTime, attempt = 1, opened } = context.status;

@@ -3,7 +3,7 @@ import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { readScript } from "#test/simulation/script.ts";
 import { describeExecution } from "../facts.ts";
 import { EvaluationError, render, tryEvaluate } from "./expressions.ts";
-import type { Result, RunState, StepScope } from "./state.ts";
+import { type Result, type RunState, retryApplies, type StepScope } from "./state.ts";
 import { anyOf, backoffOf, type Task, timeoutOf } from "./timeline.ts";
 
 /** Runs the attempts of a step with `run`. */
@@ -31,10 +31,11 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
     if (isCancelled()) yield anyOf(hasExited, time.latency());
     const phase = hasExited() ? (program.exitCode ? "Failed" : "Succeeded") : isCancelled() ? "Cancelled" : "Failed";
     if (phase === "Failed" && !hasExited()) applied.add("step: times out");
+    const causes = [hasExited() ? (program.exitCode ?? 0) : "Timeout"] as const;
     yield time.latency();
-    if (phase !== "Failed" || attempt >= (step.retry?.attempts ?? 1)) {
+    if (phase !== "Failed" || attempt >= (step.retry?.attempts ?? 1) || !retryApplies(step.retry, causes)) {
       if (phase === "Succeeded") for (const name of artifacts) workspace.artifacts[name] = saw;
-      return { phase, outputs };
+      return { phase, outputs, causes };
     }
     applied.add("step: retry");
     yield anyOf(isCancelled, time.after(backoffOf(step.retry, attempt)));

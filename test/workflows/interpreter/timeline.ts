@@ -102,5 +102,7 @@ export function timeoutOf(spec: {
 }
 
 /** Returns the delay after the given number of failed attempts. */
-export const backoffOf = (retry: { readonly backoff?: string } | undefined, failures: number): number =>
-  Math.min(60_000, (toMs(retry?.backoff) ?? 1000) * 2 ** (failures - 1));
+export const backoffOf = (
+  retry: { readonly backoff?: string; readonly maxBackoff?: string } | undefined,
+  failures: number,
+): number => Math.min(toMs(retry?.maxBackoff) ?? 60_000, (toMs(retry?.backoff) ?? 1000) * 2 ** (failures - 1));

@@ -33,18 +33,21 @@ type RunWorkflow = (run: RunState) => Task<JobResult>;
 
 export function* runAttempt(instance: Instance, attempt: number, runWorkflow: RunWorkflow): Task<JobResult> {
   const { run, job, contexts, isCancelled } = instance;
-  if (job.uses !== undefined) return yield* runCall(instance, job.uses, runWorkflow);
+  if (job.uses !== undefined) return { ...(yield* runCall(instance, job.uses, runWorkflow)), hasCalled: true };
   const env = renderAll({ ...run.workflow.env, ...job.env }, contexts);
   if (job.batch) return yield* runBatch(instance, job.batch, env);
-  const workspace = { variables: {}, artifacts: {}, isPodStarting: job.isolation === "Pod" };
+  const kept = run.continuedJobs.get(instance.key);
+  run.continuedJobs.delete(instance.key);
+  const workspace = kept?.workspace ?? { variables: {}, artifacts: {}, isPodStarting: job.isolation === "Pod" };
   const hasTimedOut = run.time.timeout(timeoutOf(job));
   const scope = { run, workspace, attempt, contexts, env, stepEnv: [], downloads: [], isCancelled, hasTimedOut };
-  const result = yield* runSteps({ ...scope, isAborted: run.isTerminated }, job.steps ?? []);
+  const result = yield* runSteps({ ...scope, isAborted: run.isTerminated }, job.steps ?? [], kept?.steps);
   if (hasTimedOut()) run.applied.add("job: times out");
   if (job.isolation === "Pod") run.applied.add("job: is isolated");
   return {
     ...result,
     ...withOutputs(result.phase, job.outputs, result.contexts),
+    workspace,
     artifacts: workspace.artifacts,
     hasTimedOut: hasTimedOut(),
   };

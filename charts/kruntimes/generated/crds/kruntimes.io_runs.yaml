@@ -1236,12 +1236,17 @@ spec:
                       maximum: 100
                       default: 1
                     backoff:
-                      description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
+                      description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
+                      type: string
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
+                    maxBackoff:
+                      description: Longest delay between two attempts, at most 24h. Defaults to 1m.
                       type: string
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                     retryableReasons:
-                      description: Failure reasons to retry. If empty, all retryable failures are retried.
+                      description: Failure reasons to retry. If empty, and `retryableExitCodes` is not set, all retryable failures are retried.
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
@@ -1264,6 +1269,16 @@ spec:
                           - PodEvicted
                           - NodeLost
                           - ArtifactStoreUnavailable
+                    retryableExitCodes:
+                      description: Exit codes to retry. Other failures are retried only if `retryableReasons` lists their reason.
+                      type: array
+                      minItems: 1
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: integer
+                        minimum: 1
+                        maximum: 255
                 ttlSecondsAfterFinished:
                   description: Number of seconds after the Run finishes before it is deleted. If not set, the Run is kept.
                   type: integer
