@@ -30,6 +30,8 @@ export const agentVersions = {
   identity: 7,
   /** Adds `maxBackoff` and `retryableExitCodes` to `retryPolicy`. */
   retrySelection: 7,
+  /** Saves and restores workspaces. */
+  savedWorkspaces: 7,
   current: 7,
 } as const;
 

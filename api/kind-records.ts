@@ -226,6 +226,8 @@ const persistentWorkspace = defineKind({
     Bound: "The workspace is bound to a Pod.",
     PodReady: "The bound Pod is ready.",
     InUse: "Unfinished Runs refer to the workspace.",
+    Saved: "The artifact store has the latest files of the workspace.",
+    Restored: "The files of `spec.restoreFrom` are in the workspace.",
   },
   admission: "configurable",
   gatewayVerbs: [],

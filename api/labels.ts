@@ -86,6 +86,10 @@ export const annotations = {
   draining: "kruntimes.io/draining",
   /** Set to `true` on a Runtime Pod that is draining only because its node is cordoned. */
   cordoned: "kruntimes.io/cordoned",
+  /** On a Runtime Pod that was already draining, the time at which its node was cordoned (RFC 3339). */
+  cordonedAt: "kruntimes.io/cordoned-at",
+  /** On a PersistentWorkspace, the result of the agent's latest save or restore, as JSON. */
+  transferReport: "kruntimes.io/transfer-report",
   /** On the ReplicaSet of an isolated Pod, the UID of the only workspace that can use the Pod. */
   reservedFor: "kruntimes.io/reserved-for",
   /** On the Lease of a Runtime Pod, the address and certificate of its agent, as JSON. */

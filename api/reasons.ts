@@ -115,6 +115,10 @@ const waiting = {
     "The Pod that the workspace is bound to was replaced.",
     "Create a new workspace. The current workspace will become Lost.",
   ],
+  WorkspaceInTransfer: [
+    "The workspace is being saved or restored, or has been saved because its Pod is about to be removed.",
+    "A job continues automatically. For other Runs, check the conditions of the workspace.",
+  ],
   WorkspacePodNotReady: ["The workspace's Pod is not ready.", "Wait until the Pod is ready again."],
   AffinityNotSatisfied: [
     "No Pod satisfies the Run's required affinity rules.",
@@ -165,6 +169,17 @@ const workspace = {
     "See the status message. Check the job's container and services, and the Runtime's isolatedPods.allowedImages.",
   ],
   BoundPodFailed: ["The bound Pod has failed or terminated.", "Create a new workspace."],
+  Saving: ["The workspace is saved as soon as its running Runs have finished.", "No action is needed."],
+  Saved: ["The workspace's files are in the artifact store.", "To use them, run krt workspace restore OLD NEW."],
+  SaveFailed: [
+    "The workspace could not be saved.",
+    "Fix the problem in the message. The save is retried while the Pod exists.",
+  ],
+  Restored: ["The saved files are in the workspace.", "No action is needed."],
+  RestoreFailed: [
+    "The saved files could not be restored, so the workspace cannot be used.",
+    "Fix the problem in the message, and restore the files as another workspace.",
+  ],
   PodReady: ["The bound Pod is ready.", "No action is needed."],
   PodNotReady: [
     "The bound Pod is not ready, but the workspace's files still exist.",
@@ -432,6 +447,10 @@ const template = {
 
 /** The reasons that appear only in Events. */
 const event = {
+  JobMoved: [
+    "A job has saved its files and released its Pod, or continues with those files on a new Pod.",
+    "No action is needed.",
+  ],
   PodLost: ["The Run's Pod was lost before the Run started, so the Run is rescheduled.", "No action is needed."],
   FailedCreate: [
     "The controller could not store a revision of the Function.",

@@ -88,6 +88,9 @@ spec:
                   message: replicas must not be greater than autoscaling.maxReplicas
                   messageExpression: "'replicas must not be greater than autoscaling.maxReplicas, but replicas is %d and autoscaling.maxReplicas is %d'.format([self.replicas, self.autoscaling.maxReplicas])"
                   fieldPath: .replicas
+                - rule: "!has(self.saveWorkspaces) || !self.saveWorkspaces || has(self.artifactStore)"
+                  message: saveWorkspaces requires an artifact store; set artifactStore, or remove saveWorkspaces
+                  fieldPath: .saveWorkspaces
               required:
                 - template
               properties:
@@ -566,8 +569,11 @@ spec:
                 defaultProbes:
                   description: If true, the `runtime` container gets a readiness probe and a liveness probe, unless the template defines them. Use this if a policy requires probes. A new Pod can take about a second longer to accept Runs.
                   type: boolean
+                saveWorkspaces:
+                  description: If true, workspaces are saved to the artifact store before their Pod is removed. Jobs then continue on another Pod, and you can restore other workspaces. Requires `artifactStore`.
+                  type: boolean
                 rollout:
-                  description: How Pods are replaced when the template changes.
+                  description: How Pods are removed when the template changes or the pool shrinks.
                   type: object
                   properties:
                     maxUnavailable:
@@ -578,6 +584,11 @@ spec:
                       anyOf:
                         - type: integer
                         - type: string
+                    waitTimeout:
+                      description: How long a rollout or a scale-down waits for the tasks, jobs and unsaved workspaces of a Pod. If `drain.timeout` is longer, it applies instead. Defaults to 6h, and can be at most 168h.
+                      type: string
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
                 disruptionBudget:
                   description: Settings of the PodDisruptionBudget `runtime-NAME`, which blocks the eviction of busy Pods.
                   type: object
@@ -590,7 +601,7 @@ spec:
                   type: object
                   properties:
                     timeout:
-                      description: How long a Pod that is being replaced can continue its work. Defaults to 5m.
+                      description: How long a Pod can continue its work when it is deleted or its node is drained. A rollout also waits this long for sessions and functions. Defaults to 5m.
                       type: string
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32

@@ -1218,6 +1218,46 @@ spec:
                         type: integer
                         minimum: 0
                         maximum: 100
+                      savedFiles:
+                        description: Identifies the job's files in the artifact store while the job has no Pod.
+                        type: string
+                        pattern: ^[-.A-Za-z0-9]{1,128}@sha256:[0-9a-f]{64}$
+                        maxLength: 200
+                      moves:
+                        description: The most recent moves of this attempt to another Pod.
+                        type: array
+                        maxItems: 4
+                        x-kubernetes-list-type: atomic
+                        items:
+                          type: object
+                          required:
+                            - reason
+                            - saveTime
+                          properties:
+                            reason:
+                              description: Why the workspace is saved. `Requested` stands for `spec.save`, which is also set after a long wait at a gate. `Rollout` includes scale-downs.
+                              type: string
+                              enum:
+                                - Requested
+                                - NodeDrain
+                                - Rollout
+                                - PodDeletion
+                            saveTime:
+                              description: Time at which the job's files were saved, and the job released its Pod.
+                              type: string
+                              format: date-time
+                            restoreTime:
+                              description: Time at which the job requested a new Pod to restore its files.
+                              type: string
+                              format: date-time
+                            previousImage:
+                              description: Image of the Pod that the job left. It is removed if the job continues with the same image.
+                              type: string
+                              maxLength: 2048
+                      cannotMove:
+                        description: Why the job stays on a Pod that it should leave.
+                        type: string
+                        maxLength: 1024
                       startTime:
                         description: Time at which the job started.
                         type: string

@@ -11,6 +11,8 @@ export interface ChildWorkspaceInput {
   readonly job: { readonly id: string; readonly runsOn: string };
   /** Set if the job needs a dedicated Pod. It is empty if that Pod has no containers of the job. */
   readonly pod?: WorkspacePod | undefined;
+  /** The saved files of a job that is moving. */
+  readonly archive?: string | undefined;
   /** The job's attempt, starting at 1. */
   readonly jobAttempt: number;
   /** The number of names already tried that belonged to other objects. */
@@ -25,19 +27,21 @@ export interface ChildWorkspaceInput {
  * queue never loses files.
  */
 export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorkspace> {
-  const { owner, job, jobAttempt, pod } = input;
+  const { owner, job, jobAttempt, pod, archive } = input;
+  const name = childWorkspaceName(input);
   const belonging = { owner, job: job.id, jobAttempt, runtime: job.runsOn };
   return {
     apiVersion,
     kind: persistentWorkspaces.kind,
     metadata: {
-      ...childMeta(childWorkspaceName(input), "workflow-workspace", belonging),
+      ...childMeta(name, "workflow-workspace", belonging),
       finalizers: [workspaceFinalizer],
     },
     spec: {
       runtime: job.runsOn,
       mode: pod === undefined ? "RuntimePodLocal" : "DedicatedPod",
       ...((pod?.image ?? pod?.services) && { pod }),
+      ...(archive !== undefined && { restoreFrom: { name, archive } }),
       cleanupPolicy: "DeleteAfterTTL",
     },
   };

@@ -20,6 +20,7 @@ import { ArtifactRef } from "./artifact-ref.ts";
 import { GithubCaller, WorkflowRunGithub } from "./github.ts";
 import { HistoryFields } from "./history.ts";
 import { Jobs } from "./job.ts";
+import { SaveReason, WorkspaceArchive } from "./persistent-workspace.ts";
 
 export type { JobPhase, StepPhase, WorkflowRunPhase } from "../workflow-phases.ts";
 export { jobPhases, stepPhases };
@@ -228,6 +229,20 @@ export type JobAttempt = Static<typeof JobAttempt>;
 /** The maximum number of distinct artifact names that the steps of one job may produce. */
 export const maxJobArtifacts = 64;
 
+export const maxJobMoves = 4;
+
+const JobMove = Type.Object({
+  reason: SaveReason(),
+  saveTime: Time("Time at which the job's files were saved, and the job released its Pod."),
+  restoreTime: Type.Optional(Time("Time at which the job requested a new Pod to restore its files.")),
+  previousImage: Type.Optional(
+    Type.String({
+      description: "Image of the Pod that the job left. It is removed if the job continues with the same image.",
+      maxLength: 2048,
+    }),
+  ),
+});
+
 export const JobStatus = Type.Object({
   phase: Enum(jobPhases, { description: "Current phase of the job." }),
   reason: reason(),
@@ -278,6 +293,18 @@ export const JobStatus = Type.Object({
       minimum: 0,
       maximum: 100,
     }),
+  ),
+  savedFiles: Type.Optional(
+    WorkspaceArchive("Identifies the job's files in the artifact store while the job has no Pod."),
+  ),
+  moves: Type.Optional(
+    AtomicList(JobMove, {
+      description: "The most recent moves of this attempt to another Pod.",
+      maxItems: maxJobMoves,
+    }),
+  ),
+  cannotMove: Type.Optional(
+    Type.String({ description: "Why the job stays on a Pod that it should leave.", maxLength: 1024 }),
   ),
   startTime: Type.Optional(Time("Time at which the job started.")),
   ...cleanupTimes("the job was asked to stop"),

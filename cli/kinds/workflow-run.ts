@@ -26,8 +26,24 @@ export const logs = (
 export const describe = async (run: WorkflowRun, cluster: ClusterContext): Promise<string[]> => [
   ...describeObject(kindRecords.workflowruns, run, cluster.clock.now()),
   ...section("Jobs", await treeLines(run, {}, cluster)),
+  ...section("Moves", moveLines(run)),
   ...section("Actions", actionLines(run)),
 ];
+
+function moveLines({ status }: WorkflowRun): string[] {
+  const rows = Object.entries(status?.jobs ?? {}).flatMap(([id, { moves = [], cannotMove }]) => [
+    ...moves.map(({ reason, saveTime, restoreTime = "", previousImage }) => [
+      id,
+      ...[saveTime, restoreTime].map((time) => time.replace(/\.\d+/, "")),
+      restoreTime && previousImage ? `${reason}; the image was ${previousImage}` : reason,
+    ]),
+    ...(cannotMove ? [[id, "", "", `cannot move: ${cannotMove}`]] : []),
+  ]);
+  return table(
+    ["JOB", "SAVED", "RESTORED", "DETAILS"],
+    rows.map((row) => row.map(printable)),
+  );
+}
 
 function actionLines({ status }: WorkflowRun): string[] {
   const rows = (status?.actionHistory ?? []).map(

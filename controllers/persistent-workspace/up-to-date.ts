@@ -15,7 +15,7 @@ import { storeOfPod } from "#stores/descriptors.ts";
 export function isUpToDate(template: PodTemplateSpec, runtime: RuntimeSpec): boolean {
   const mounted = referencesOfPod(template);
   return (
-    agentVersionOf(template) >= agentVersions.limits &&
+    agentVersionOf(template) >= (runtime.saveWorkspaces ? agentVersions.savedWorkspaces : agentVersions.limits) &&
     describeStore(storeOfPod(template)) === describeStore(runtime.artifactStore) &&
     (runtime.confinement !== "Required" || template.metadata?.labels?.[labels.confinement] === "Required") &&
     identityOfPod(template)?.serviceAccountName === runtime.identity?.serviceAccountName &&

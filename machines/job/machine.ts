@@ -7,6 +7,7 @@ import { followsSteps, withCause } from "../work/chain.ts";
 import { pausesCleanup } from "../work/cleanup.ts";
 import { failsToStart } from "../work/start.ts";
 import { endsQueued, unlessCleanupJob } from "./cancel.ts";
+import { leavesPod, movesBetweenSteps, savesAtGate, staysOnPod } from "./move.ts";
 import { repeat, repeatStopped } from "./retry.ts";
 import { jobSetup } from "./setup.ts";
 import { awaitsGroup, awaitsNeeds, awaitsSlot, failsByIf, finished, skipsByIf } from "./start.ts";
@@ -131,6 +132,8 @@ export const jobMachine = jobSetup.createMachine({
           steps.WORKSPACE_LOST,
         ],
         ...whileRunning,
+        SAVE_PROBLEM: staysOnPod,
+        ...movesBetweenSteps,
       },
     },
     Suspended: {
@@ -164,6 +167,9 @@ export const jobMachine = jobSetup.createMachine({
             "The workspace was lost, and a step after the gate needs its files. The job stops waiting for approval.",
           meta: { writer: "controller", reason: "WorkspaceLost" },
         },
+        SAVE_PROBLEM: staysOnPod,
+        WORKSPACE_SAVED: leavesPod,
+        GATE_WAITING: savesAtGate,
       },
     },
     Stopping: {
@@ -205,6 +211,7 @@ export const jobMachine = jobSetup.createMachine({
           },
         ],
         SUSPENSION_SEEN: pausesCleanup<updates.JobFields>(),
+        ...movesBetweenSteps,
       },
     },
     ...withParent("Finished", finished, {

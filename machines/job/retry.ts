@@ -15,7 +15,8 @@ import { attemptsMade, attemptsOf, type End, type JobFields, type RetryFacts, ty
 export function repeat(fields: JobFields, event: Why<Reason> & RetryFacts): JobFields {
   const { reason, message, retry = { attempts: 1, backoffMs: 0 }, now } = event;
   const { collision: _collision, artifacts: _artifacts, workflowRunName: _child, batchName: _batch, ...kept } = fields;
-  const ended = { attempt: 1, ...withStart(kept, event) };
+  const { savedFiles: _files, moves: _moves, cannotMove: _problem, ...unmoved } = kept;
+  const ended = { attempt: 1, ...withStart(unmoved, event) };
   const { startTime: _start, stopTime: _time, pauseTime: _pause, attempt, steps, ...rest } = ended;
   return {
     ...rest,

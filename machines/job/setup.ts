@@ -6,6 +6,7 @@ import { hasNamesLeft } from "../step/status.ts";
 import { type ChainEvent, chainGuards, hasFailed, hasStopped, type StepsFinished } from "../work/chain.ts";
 import { type CleanupFacts, cleanupGuards, type SuspensionEvent } from "../work/cleanup.ts";
 import { hasStepToStart, isActive, noStepEnded } from "../work/derive.ts";
+import { type MoveEvent, moveGuards } from "./move.ts";
 import {
   type CommonJobEvent,
   hasAttemptsLeft,
@@ -33,6 +34,7 @@ export type JobEvent =
   /** The steps as their statecharts left them, and the artifacts of the child Runs that succeeded since the last event. */
   | { type: "STEPS"; steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }
   | ChainEvent
+  | MoveEvent
   | SuspensionEvent
   /** Its workspace was lost before any step was claimed. */
   | { type: "EMPTY_WORKSPACE_LOST"; message: string; now: number }
@@ -54,13 +56,16 @@ export type JobEvent =
 /** The workspace name is derived from the WorkflowRun UID, job, attempt and collision (`jobWorkspaceName`). */
 export type JobEffect =
   /** Create the workspace for this attempt. An existing workspace with the right owner reference is reused. */
-  { type: "createWorkspace"; attempt: number; collision: number };
+  | { type: "createWorkspace"; attempt: number; collision: number }
+  /** Set `spec.save` in the job's workspace. */
+  | { type: "saveWorkspace" };
 
 /** The events, effects and guards of the job statechart. */
 export const jobSetup = setup({
   types: {} as StoredTypes<updates.JobFields, JobEvent, JobEffect | JoinGroup>,
   actions: {
     joinGroup: emit({ type: "joinGroup" }),
+    saveWorkspace: emit({ type: "saveWorkspace" }),
     createWorkspace: emit(({ context }) => ({
       type: "createWorkspace" as const,
       attempt: context.status.attempt ?? 1,
@@ -70,6 +75,7 @@ export const jobSetup = setup({
   guards: {
     ...chainGuards,
     ...cleanupGuards,
+    ...moveGuards,
     ...needsGuards,
     ...queueGuards,
     /** At least 56 started jobs are waiting instead of executing, and the job has no concurrency group that it would block. */

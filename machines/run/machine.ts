@@ -147,6 +147,7 @@ const statechart = base.createStateConfig({
               "WorkspaceRuntimeMismatch",
               "WorkspacePodMismatch",
               "WorkspacePodNotReady",
+              "WorkspaceInTransfer",
               "AffinityNotSatisfied",
               "BackingOff",
             ],

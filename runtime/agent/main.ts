@@ -117,6 +117,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
         return root ? volume(new SystemFiles(root, files.realRoot, disk)) : undefined;
       },
       store,
+      savedWorkspaces: store?.workspaces,
       caches: store && new CacheKeeper({ ...ports, store: store.caches, budgetBytes: flags.cacheBudgetBytes }),
       references: flags.references === undefined ? noReferences : systemReferences(flags.references),
       issuer:

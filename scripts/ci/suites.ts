@@ -40,6 +40,12 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "test/extended/cluster/short-chaos*",
   ],
   nodes: [...long("nodes"), "controllers/{runtime-pool,run-recovery}/**"],
+  "durable-jobs": [
+    ...long("durable-jobs"),
+    "controllers/{runtime-pool,persistent-workspace}/**",
+    "runtime/{snapshots,agent/storage}/**",
+    "{machines,controllers/workflow-run}/job/*move*",
+  ],
   gvisor: [...long("gvisor"), "{runtime,lib/files,controllers/runtime-pool}/**"],
   clients: [...long("client"), "{sdk,gateway,extension-api,test/clients}/**"],
   functions: [...long("functions"), "**/{function,functions}/**"],

@@ -35,6 +35,9 @@ spec:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   {{- with $store := include "runtimes.storeKind" $ }}
+  {{- if $.Values.artifacts.saveWorkspaces }}
+  saveWorkspaces: true
+  {{- end }}
   artifactStore:
     {{- if not (kindIs "invalid" $.Values.artifacts.logBudgetBytes) }}
     logBudgetBytes: {{ int64 $.Values.artifacts.logBudgetBytes }}

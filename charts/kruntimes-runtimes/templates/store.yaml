@@ -56,6 +56,9 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if .Values.artifacts.saveWorkspaces }}
+      terminationGracePeriodSeconds: {{ $store.shutdownSeconds | default 660 }}
+      {{- end }}
       securityContext: { fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch }
       {{- with include "runtimes.podPlacement" (dict "root" . "pod" $store) | trim }}
       {{- . | nindent 6 }}
@@ -86,6 +89,20 @@ spec:
               valueFrom:
                 secretKeyRef: { name: {{ include "runtimes.storeSecret" $ }}, key: AWS_{{ . }} }
             {{- end }}
+          {{- if .Values.artifacts.saveWorkspaces }}
+          # A drain evicts the store together with the Pods that need it. Agents rewrite a marker every 5 seconds while they have
+          # pending saves. The first wait also gives a controller that was evicted too the time to request those saves.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - |
+                    markers() { stat -c '%n %Y' /data/buckets/artifacts/runs/_workspaces-*/*.pending 2>/dev/null; }
+                    before=none
+                    while [ "$before" != "$(markers)" ]; do before=$(markers); sleep 30; done
+          {{- end }}
           ports:
             - { name: s3, containerPort: 7070 }
           readinessProbe:
@@ -111,6 +128,10 @@ kind: Service
 metadata:
   {{- $metadata | nindent 2 }}
 spec:
+  {{- if .Values.artifacts.saveWorkspaces }}
+  # Agents must reach the store while it is terminating.
+  publishNotReadyAddresses: true
+  {{- end }}
   selector:
     {{- include "runtimes.storeSelector" . | nindent 4 }}
   ports:

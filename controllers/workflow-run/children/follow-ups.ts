@@ -5,6 +5,7 @@ import { labels } from "#api/labels.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { isActive } from "#machines/work/derive.ts";
+import { archiveToMove } from "../job/workspace.ts";
 import { allOwned, type ObservedState } from "../run/context.ts";
 
 /** The actions that a stored status implies for objects that no longer belong to a step or job. */
@@ -17,6 +18,10 @@ export interface FollowUps {
   readonly unneeded: readonly PersistentWorkspace[];
   /** The workspaces in which a Retry continues a job. They lose their TTL, and get the number of the new attempt. */
   readonly reclaimed: readonly { readonly workspace: PersistentWorkspace; readonly attempt: number }[];
+  /** The workspaces whose archive their job has recorded. They are deleted. */
+  readonly saved: readonly PersistentWorkspace[];
+  /** The workspaces whose job has left its gate before they were saved. They no longer need `spec.save`. */
+  readonly resumed: readonly PersistentWorkspace[];
 }
 
 /** Whether the Run may still be running and has not been asked to terminate. */
@@ -52,5 +57,9 @@ export function followUps(observed: ObservedState, status: WorkflowRunStatus): F
         reclaimed.push({ workspace, attempt: job.attempt });
     } else if (hasFinished && lacksTtl(workspace)) unneeded.push(workspace);
   }
-  return { abandoned, unneeded, reclaimed };
+  const jobOf = ({ metadata }: PersistentWorkspace) => status.jobs?.[metadata.labels?.[labels.job] ?? ""];
+  const live = allOwned(observed.workspaces).filter(lacksTtl);
+  const saved = live.filter((one) => archiveToMove(one) && archiveToMove(one) === jobOf(one)?.savedFiles);
+  const resumed = live.filter((one) => one.spec.save && !saved.includes(one) && jobOf(one)?.phase !== "Suspended");
+  return { abandoned, unneeded: unneeded.filter((one) => !saved.includes(one)), reclaimed, saved, resumed };
 }

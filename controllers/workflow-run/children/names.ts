@@ -15,6 +15,7 @@ export function namedRuns(run: WorkflowRun): string[] {
 /** Returns the names of the workspaces that jobs may still need, even if only for cleanup. */
 export function namedWorkspaces(run: WorkflowRun, now = Number.POSITIVE_INFINITY): string[] {
   return jobsOf(run).flatMap(([id, job]) => {
+    if (job.phase === "Suspended" && job.savedFiles !== undefined) return [];
     const needs = job.steps !== undefined && ["Queued", "Running", "Suspended", "Stopping"].includes(job.phase);
     return needs && workspaceDueTime(job) <= now ? [workspaceNameOf(run, id, job)] : [];
   });

@@ -18,6 +18,7 @@ import { neverClaimed } from "../step/observe-script.ts";
 import { stepRunners } from "../step/runners.ts";
 import { jobScope } from "../step/scope.ts";
 import { budgetOf, type JobContext, jobTimeoutMs, jobValuesOf, storedJob } from "./context.ts";
+import { moveObservers } from "./observe-move.ts";
 import { needsObservers, observeStartError, queueObservers, type StartError } from "./observe-start.ts";
 import { continuedMarker, retryFacts } from "./observe-stop.ts";
 import { podOf } from "./pod.ts";
@@ -25,8 +26,8 @@ import {
   crashIn,
   runtimeNameOf,
   startFailure,
+  whyFilesLost,
   whyReplaced,
-  whyUnavailable,
   workspaceNameOf,
   workspaceOf,
 } from "./workspace.ts";
@@ -35,6 +36,7 @@ import {
 export const jobObservers: Observers<typeof jobMachine, JobContext> = {
   ...needsObservers,
   ...queueObservers,
+  ...moveObservers,
   BACKLOG_SEEN(context) {
     if (context.backlog === undefined) return undefined;
     const { inTransit, waitingForSlot } = context.backlog;
@@ -60,7 +62,7 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
     return { message: `the job took longer than ${formatDuration(jobTimeoutMs(context) ?? 0)}`, now };
   },
   WORKSPACE_LOST(context, job) {
-    const message = hasFiles(context, job) ? whyUnavailable(workspaceOf(context, job)) : undefined;
+    const message = hasFiles(context, job) ? whyFilesLost(context, job) : undefined;
     if (message === undefined) return undefined;
     return {
       message,
@@ -144,8 +146,8 @@ function crashAtStart(context: JobContext, job: JobFields): string | undefined {
   return ownSteps?.some((step) => wasUsed(context, step)) ? undefined : crash;
 }
 
-const hasFiles = (context: JobContext, { steps = [] }: JobFields): boolean =>
-  steps.some((step) => wasUsed(context, step));
+const hasFiles = (context: JobContext, { steps = [], savedFiles }: JobFields): boolean =>
+  savedFiles !== undefined || steps.some((step) => wasUsed(context, step));
 
 /** Whether a Pod has claimed a step of this attempt, in which case there may be files to lose. */
 function wasUsed(context: JobContext, step: Pick<StepStatus, "phase" | "runName" | "steps">): boolean {

@@ -2,7 +2,7 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { type JobEvent, type JobSnapshot, restoreJob } from "#machines/job/machine.ts";
 import { maxCollisions } from "#machines/step/status.ts";
-import { artifact, at, bucket, type Samples, type Walk } from "./samples.ts";
+import { archiveOf, artifact, at, bucket, type Samples, type Walk } from "./samples.ts";
 import { cleaningUp, commonJobSamples, outOfTime, queueSamples, resumedRun, suspendedRun } from "./turns.ts";
 
 const message = "text for people";
@@ -76,6 +76,13 @@ export const jobSamples: Samples<JobEvent> = {
   WORKSPACE_MISSING: [{ type: "WORKSPACE_MISSING" }],
   NAME_TAKEN: [{ type: "NAME_TAKEN", message, now: at(3) }],
   WORKSPACE_REFUSED: [{ type: "WORKSPACE_REFUSED", reason: "ChildRefused", message, now: at(3) }],
+  WORKSPACE_SAVED: [
+    { type: "WORKSPACE_SAVED", archive: archiveOf("save"), reason: "NodeDrain", image: "bash:5", now: at(10) },
+  ],
+  RESTORE_DUE: [{ type: "RESTORE_DUE" }],
+  RESTORE_STARTED: [{ type: "RESTORE_STARTED", image: "bash:6", now: at(11) }],
+  SAVE_PROBLEM: [{ type: "SAVE_PROBLEM", message }],
+  GATE_WAITING: [599_999, 600_000].map((waitedMs) => ({ type: "GATE_WAITING", waitedMs })),
   SUSPENSION_SEEN: [suspendedRun, resumedRun],
   TIME_OUT: [{ type: "TIME_OUT", message, now: at(18) }],
 };

@@ -14,6 +14,8 @@ export interface Program {
 }
 
 export interface ProgramOptions {
+  /** Whether the cluster saves workspaces, and lets a scenario replace its Pods. */
+  readonly replacesPods?: boolean;
   /** The name of the top-level Workflow, and the prefix of all other names. */
   readonly name: string;
   readonly runtimes: readonly string[];

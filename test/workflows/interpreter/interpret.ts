@@ -44,7 +44,15 @@ export function interpret({ program, attempts }: Scenario, dice: Dice, latencyMs
     stored = next;
     const time = new Timeline(dice, latencyMs);
     const outcome = runAttempt(
-      { program, time, applied, answers: attempt.answers, groups: new Map(), executions: [] },
+      {
+        program,
+        time,
+        applied,
+        arePodsReplaced: time.after(attempt.replacePodsAtMs),
+        answers: attempt.answers,
+        groups: new Map(),
+        executions: [],
+      },
       stored,
       attempt,
     );

@@ -20,6 +20,7 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
   workspace.isPodStarting = false;
   for (let attempt = 1; ; attempt++) {
     yield time.latency();
+    yield* moveIfReplaced(scope);
     if (isCancelled()) return { phase: "Cancelled" };
     const { program, outputs, variables, artifacts } = readScript(text, env, { runUid: "", attempt });
     Object.assign(workspace.variables, variables);
@@ -40,6 +41,15 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
     applied.add("step: retry");
     yield anyOf(isCancelled, time.after(backoffOf(step.retry, attempt)));
   }
+}
+
+/** A job moves before a script starts. The move takes time, and changes nothing else. */
+function* moveIfReplaced({ run, workspace, isCancelled }: StepScope): Task {
+  if (workspace.hasNewPod || !run.arePodsReplaced()) return;
+  workspace.hasNewPod = true;
+  run.applied.add("job: moves to another Pod");
+  // The job may have started on the new Pod, or on a dedicated Pod.
+  yield anyOf(isCancelled, run.time.possibleLatency(15));
 }
 
 export const downloadsOf = ({ batch, steps = [] }: JobSpec) =>

@@ -56,6 +56,7 @@ export interface JobResult extends Result {
 
 /** What one attempt of a run shares with the runs that it calls. */
 export interface Environment {
+  readonly arePodsReplaced: Predicate;
   readonly program: Program;
   readonly time: Timeline;
   readonly answers: Attempt["answers"];
@@ -111,6 +112,8 @@ export interface Workspace {
   readonly variables: Strings;
   readonly artifacts: Strings;
   isPodStarting: boolean;
+  /** Whether the job is on a Pod that has replaced the original Pods. */
+  hasNewPod?: boolean;
 }
 
 export type KeptWork = Required<Pick<JobResult, "steps" | "workspace" | "artifacts">>;

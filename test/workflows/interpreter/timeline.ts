@@ -41,6 +41,11 @@ export class Timeline {
     return this.after(this.drawLatency(requests));
   }
 
+  /** Like {@link latency}, for requests that are not always needed. */
+  possibleLatency(requests: number): Predicate {
+    return this.latency(this.#dice.chance(0.5) ? requests : 0);
+  }
+
   /** Chooses the items that have finished when their work is interrupted. */
   drawFinished<T>(items: readonly T[]): T[] {
     return items.filter(() => this.#dice.chance(0.3));
