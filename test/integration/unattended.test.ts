@@ -137,6 +137,19 @@ test.each([
   expect(plane.metric("workflow_failing")).toEqual([failing]);
 });
 
+test("one Event reports the times that were missed during an outage", async () => {
+  const plane = await UnattendedPlane.open();
+  await plane.define({ on: { schedule: [{ cron: "* * * * *" }] } });
+  await plane.wait(70);
+  plane.stopControllers();
+  await plane.wait(180);
+  await plane.startAll();
+  await plane.wait(70);
+  expect(plane.events).toEqual([
+    "MissedSchedule: on.schedule[0] started no run from 2030-03-31T00:02:00Z until 2030-03-31T00:04:00Z",
+  ]);
+});
+
 describe("retention", () => {
   const finishedRun = (plane: UnattendedPlane, name: string, metadata = {}, spec = {}) =>
     plane.create(

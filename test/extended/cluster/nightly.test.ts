@@ -71,7 +71,9 @@ describe.runIf(ownCluster).concurrent("an unattended installation", { timeout: 9
     await expect.poll(controllerMetrics, patiently).toContain(`${failing} 0`);
     const [run] = (await client.of(workflowRuns).list({ namespace: own.name, labelSelector: labels.schedule })).items;
     const date = new Date(run?.spec.scheduledTime ?? "").toLocaleDateString("sv", { timeZone: "Europe/Berlin" });
-    expect(await shell.run(`krt logs --follow ${run?.metadata.name}`)).toContain(`Processed the sales of ${date}`);
+    expect(await shell.run(`krt logs --follow workflowrun/${run?.metadata.name}`)).toContain(
+      `Processed the sales of ${date}`,
+    );
     await expect.poll(() => shell.run("kubectl events --for kwf/sales"), patiently).toContain("MissedSchedule");
   });
 

@@ -23,6 +23,8 @@ export const lasting = (duration: string): WorkflowSpec["jobs"] => ({
 
 /** The controllers that start, report and delete WorkflowRuns. */
 export class UnattendedPlane extends ControlPlane {
+  /** The Events of the schedules, as `REASON: MESSAGE`. */
+  readonly events: string[] = [];
   #informers: Informers | undefined;
 
   /** Starts at midnight UTC on March 31, 2030, when Europe changes to daylight saving time. */
@@ -35,11 +37,13 @@ export class UnattendedPlane extends ControlPlane {
   }
 
   startAll(retention?: RetentionSettings): Promise<void> {
+    const event = (_about: unknown, _type: string, reason: string, message: string) =>
+      void this.events.push(`${reason}: ${message}`);
     return this.start((deps, informers) => {
       this.#informers = informers;
       return [
         createWorkflowTemplate(deps, informers),
-        createWorkflowSchedule(deps, informers),
+        createWorkflowSchedule({ ...deps, recorder: { event } }, informers),
         createWorkflowResult(deps, informers),
         createWorkflowRunTtl(deps, informers),
         createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 1 }),
