@@ -133,7 +133,8 @@ async function startJobs(round: string): Promise<() => Promise<JobStatus[]>> {
   };
 }
 
-const digestOfFiles = "tar --sort=name -c data | sha256sum";
+/** Directories inherit the setgid bit from the volume, and a restore does not keep that bit. */
+const digestOfFiles = "tar --sort=name --mode=g-s -c data | sha256sum";
 const createFiles = (megabytes: number) =>
   `mkdir -p data/empty; head -c ${megabytes}M /dev/urandom | split -b 20k -a 4 - data/; chmod 751 data/aaaa`;
 
