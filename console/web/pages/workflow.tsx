@@ -50,12 +50,13 @@ function WorkflowDetails({ workflow: { metadata, spec, status } }: { readonly wo
   return (
     <>
       <h1>{name}</h1>
-      {status?.lastRun !== undefined && (
-        <p>
-          Last result: <LastResult metadata={metadata} status={status} /> <Ago time={status.lastRun.completionTime} />.
-          Last success: {status.lastSuccessTime === undefined ? "never" : <Ago time={status.lastSuccessTime} />}.
-        </p>
-      )}
+      <p class="facts">
+        <span>
+          Last result: {status?.lastRun ? <LastResult metadata={metadata} status={status} /> : "none"}{" "}
+          <Ago time={status?.lastRun?.completionTime} />
+        </span>
+        <span>Last success: {status?.lastSuccessTime ? <Ago time={status.lastSuccessTime} /> : "never"}</span>
+      </p>
       {invalid !== undefined && (
         <p class="notice bad">
           <strong>This Workflow is invalid.</strong> {invalid.message}
