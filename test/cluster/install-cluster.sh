@@ -27,7 +27,7 @@ remove_kruntimes() {
   local name namespace namespaces
   namespaces=$(kube get runtimes,pvc -A -o 'jsonpath={.items[*].metadata.namespace}' 2>/dev/null | xargs -n1 | sort -u) || true
   for namespace in $namespaces; do
-    [ "$namespace" = default ] || kube delete namespace "$namespace" --ignore-not-found --timeout=6m
+    [ "$namespace" = default ] || kube delete namespace "$namespace" --ignore-not-found --timeout=10m
   done
   "$bin/helm" --kubeconfig "$kubeconfig" uninstall runtimes --namespace default --ignore-not-found
   kube delete pvc --namespace default --selector app.kubernetes.io/part-of=kruntimes
