@@ -7,7 +7,6 @@ import { checkDedicatedWorkspace } from "./dedicated-workspace.ts";
 import { checkFunction, checkNameClash, checkReplicaOwner } from "./function.ts";
 import { checkRestored } from "./restored.ts";
 import { checkRuntime } from "./run-runtime.ts";
-import { checkRestore, checkSave } from "./saved-workspace.ts";
 import { checkSnapshot } from "./session-snapshot.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 import { checkWorkflowAction } from "./workflow-action.ts";
@@ -20,8 +19,7 @@ const checks: Partial<Record<Kind, Check<never>>> = {
   Run: onCreate(checkWorkspace, checkSnapshot, checkRuntime, checkNameClash),
   Function: checkFunction,
   Batch: onCreate(checkBatch),
-  PersistentWorkspace: (request: Review<never>, deps) =>
-    (request.operation === "UPDATE" ? checkSave : onCreate(checkDedicatedWorkspace, checkRestore))(request, deps),
+  PersistentWorkspace: onCreate(checkDedicatedWorkspace),
   Workflow: checkWorkflow,
   Action: checkAction,
   WorkflowRun: onCreate(checkWorkflowRun),

@@ -27,7 +27,6 @@ export interface ChildWorkflowRunInput {
  */
 export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun> {
   const { owner, job, jobAttempt, workflow, inputs, caller } = input;
-  const { scheduledTime } = owner.spec;
   return {
     apiVersion,
     kind: workflowRuns.kind,
@@ -39,7 +38,6 @@ export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun>
       workflowRef: { name: workflow },
       ...(Object.keys(inputs).length === 0 ? {} : { inputs: { ...inputs } }),
       ...(caller !== undefined && { caller }),
-      ...(scheduledTime !== undefined && { scheduledTime }),
     },
   };
 }

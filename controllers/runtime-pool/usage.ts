@@ -6,8 +6,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import type { Informers } from "#controllers/informers.ts";
-import { isOfFinishedJob, isOfRunningJob, isPending, podsForJobs } from "#controllers/persistent-workspace/jobs.ts";
-import { cordonTimeOf } from "#controllers/pods.ts";
+import { isOfRunningJob, isPending, podsForJobs } from "#controllers/persistent-workspace/jobs.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
@@ -15,11 +14,9 @@ import type { ScaledPod } from "./autoscale.ts";
 import { type Backlog, Backlogs } from "./backlog.ts";
 import type { Request } from "./demand.ts";
 
-const isSaved = ({ status }: PersistentWorkspace) => status?.save?.archive !== undefined;
-
-/** The cache omits the mode of a function, but a function is `Ready` as soon as it has started. */
-const isTask = ({ spec, status }: Run) =>
-  spec.mode?.session === undefined && (status?.phase === "Scheduled" || status?.phase === "Running");
+const isOfFinishedJob = (workspace: PersistentWorkspace) =>
+  workspace.spec.ttlSecondsAfterUnused !== undefined &&
+  (workspace.metadata.ownerReferences?.some(({ controller, kind }) => controller && kind === "WorkflowRun") ?? false);
 
 export function poolUsage(informers: Informers) {
   const backlogs = new Backlogs();
@@ -53,9 +50,6 @@ export function poolUsage(informers: Informers) {
   const isBound = ({ status }: PersistentWorkspace) => status?.phase === "Bound";
   const isUsed = (workspace: PersistentWorkspace) => informers.runs.byIndex("workspace", keyOf(workspace)).length > 0;
   const isLive = (one: PersistentWorkspace) => isBound(one) && (!isOfFinishedJob(one) || isUsed(one));
-  const needsSave = (one: PersistentWorkspace) =>
-    !isDedicated(one) &&
-    informers.runtimes.get(`${one.metadata.namespace}/${one.spec.runtime}`)?.spec.saveWorkspaces === true;
 
   function poolPod(pod: Pod): ScaledPod {
     const key = keyOf(pod);
@@ -67,23 +61,21 @@ export function poolUsage(informers: Informers) {
     return {
       pod,
       activeRuns: runs.length,
-      hasTask: runs.some(isTask),
       runs: runs.map(requestOf),
       // These are evaluated only on demand, because thousands of workspaces may be waiting for their TTL.
       get holdsWorkspace() {
-        return holds((one) => isLive(one) && !isSaved(one) && (isUsed(one) || isOfRunningJob(one) || needsSave(one)));
+        return holds((one) => isBound(one) && (isUsed(one) || isOfRunningJob(one)));
       },
       get holder() {
         if (runs[0] !== undefined) return `Run ${runs[0].metadata.name}`;
-        const workspace = find((one) => isLive(one) && !isSaved(one));
+        const workspace = find(isLive);
         return workspace && `workspace ${workspace.metadata.name}`;
       },
       get hasLiveWorkspace() {
-        // A node can be uncordoned without a drain, so only an eviction takes its saved workspaces.
-        return holds((one) => isLive(one) && (!isSaved(one) || cordonTimeOf(pod) !== undefined));
+        return holds(isLive);
       },
       get hasAnyWorkspace() {
-        return holds((one) => one.status?.phase !== "Lost" && !isSaved(one));
+        return holds((one) => one.status?.phase !== "Lost");
       },
     };
   }

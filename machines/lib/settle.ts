@@ -20,7 +20,7 @@ export interface Settled<M extends AnyStateMachine> {
   readonly effects: readonly EmittedFrom<M>[];
   /** Whether the status differs from the restored status. If `false`, no write is needed. */
   readonly changed: boolean;
-  /** The changes of state, in order. Events that only update the context are listed if their transition has `inHistory`. */
+  /** The changes of state, in order. Events that only update the context are not listed. */
   readonly taken: readonly TakenTransition[];
 }
 
@@ -58,8 +58,7 @@ export function step<M extends AnyStateMachine>(
       if (type === "xstate.emit") effects.push((params as { event: EmittedFrom<M> }).event);
     },
   }) as SnapshotFrom<M>;
-  const taken =
-    next === snapshot ? [] : transitionBetween(machine, snapshot, next, (event as { readonly type: string }).type);
+  const taken = transitionBetween(machine, snapshot, next, (event as { readonly type: string }).type);
   return { snapshot: next, effects, changed: next !== snapshot, taken };
 }
 
@@ -69,10 +68,9 @@ function transitionBetween(
   { value: to }: { readonly value: unknown },
   event: string,
 ): TakenTransition[] {
-  if (typeof from !== "string" || typeof to !== "string") return [];
+  if (from === to || typeof from !== "string" || typeof to !== "string") return [];
   const branches = machine.states[from]?.transitions.get(event);
-  const meta: TransitionMeta | undefined = branches?.find(({ target }) => (target?.[0]?.key ?? from) === to)?.meta;
-  if (from === to && !meta?.inHistory) return [];
+  const meta: TransitionMeta | undefined = branches?.find(({ target }) => target?.[0]?.key === to)?.meta;
   return [{ from, to, event, ...(typeof meta?.writer === "string" && { writer: meta.writer }) }];
 }
 

@@ -12,7 +12,6 @@ export type WorkflowRunEvent =
       type: "START";
       jobs: readonly string[];
       snapshotRef?: string;
-      ttlSecondsAfterFinished?: number;
       displayName?: string;
       trigger?: Trigger;
       now: number;

@@ -23,7 +23,6 @@ import type { Service } from "./services/service.ts";
 import { isAwaited } from "./storage/awaited-workspaces.ts";
 import { removeStrayFiles } from "./storage/stray-files.ts";
 import { runSweeper } from "./storage/sweeper.ts";
-import { WorkspaceTransfers } from "./storage/transfers.ts";
 import { runWorkspaceSweeper } from "./storage/workspace-sweep.ts";
 import { Workspaces } from "./storage/workspaces.ts";
 
@@ -57,7 +56,7 @@ interface ExecutorState {
 export interface Agent {
   /** Resolves when the agent has recovered its state from before a restart, and accepts work. */
   start(): Promise<void>;
-  /** Stops accepting work. Resolves when nothing is running or waiting to be saved, or after `timeoutMs`. */
+  /** Stops accepting work. Resolves when nothing is running, or after `timeoutMs`. */
   drain(timeoutMs: number): Promise<void>;
   /** Stops immediately, as a crash would. Programs keep running. */
   stop(): void;
@@ -93,12 +92,10 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     ...shared,
     fieldSelector: `status.boundPod=${self.pod}`,
   });
-  const view = {
-    get: (name: string) => workspaceInformer.get(`${self.namespace}/${name}`),
-    values: () => workspaceInformer.values(),
+  const workspaces = new Workspaces(deps, {
+    get: (name) => workspaceInformer.get(`${self.namespace}/${name}`),
     isReferenced,
-  };
-  const workspaces = new Workspaces(deps, view);
+  });
   const context: RunnerContext = {
     deps,
     pools: { clone: new Semaphore(clones), transfer: new Semaphore(transfers) },
@@ -119,20 +116,17 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
         // The same Run may be back, because it was retried, or handed back and reassigned.
         consider(run);
       }
-      syncWorkspace(runner.workspace);
+      cleanUp(runner.workspace);
       drained?.();
     },
   };
-  const workspaceTransfers = new WorkspaceTransfers(context, view, life.signal);
   const cleaner = createController({
     name: "workspace-cleanup",
     workers: removals,
     ...shared,
     async reconcile(key) {
       const workspace = workspaceInformer.get(key);
-      if (workspace?.metadata.deletionTimestamp === undefined) return done;
-      await workspaceTransfers.settled(workspace.metadata.name);
-      await workspaces.cleanUp(workspace);
+      if (workspace !== undefined) await workspaces.cleanUp(workspace);
       return done;
     },
   });
@@ -141,8 +135,6 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   let caughtUp = false;
   /** Set while programs without a Run are being stopped. */
   let endingStrays: Promise<void> | undefined;
-  /** False while programs without a Run may still be writing to a workspace. */
-  let mayTransfer = false;
   let draining = false;
   let ready = false;
   /** Aborted when the agent first becomes ready. */
@@ -156,11 +148,12 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     if (old === undefined || run !== undefined) return;
     over.delete(old.metadata.uid);
     runners.get(old.metadata.uid)?.observe(undefined);
-    syncWorkspace(old.spec.workspace?.name);
+    cleanUp(old.spec.workspace?.name);
   });
   workspaceInformer.onChange((old, workspace) => {
-    if (old && workspace && !isOver(old) && isOver(workspace)) ender.enqueue(workspace.metadata.name);
-    syncWorkspace((workspace ?? old)?.metadata.name);
+    if (workspace === undefined) return;
+    if (old !== undefined && !isOver(old) && isOver(workspace)) ender.enqueue(workspace.metadata.name);
+    cleanUp(workspace.metadata.name);
   });
 
   function isReferenced(name: string): boolean {
@@ -169,11 +162,10 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   }
 
   /**
-   * Saves, restores or removes the workspace's directory, as requested. If that cannot happen now, a later event triggers it
+   * Removes the workspace's directory if the workspace is being deleted. If that cannot happen now, a later event triggers it
    * again.
    */
-  function syncWorkspace(name: string | undefined): void {
-    if (name !== undefined && mayTransfer) workspaceTransfers.sync(name);
+  function cleanUp(name: string | undefined): void {
     const workspace = workspaceInformer.get(`${self.namespace}/${name}`);
     if (workspace?.metadata.deletionTimestamp !== undefined) cleaner.enqueue(keyOf(workspace));
   }
@@ -280,8 +272,6 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       endingStrays = undefined;
       if (life.signal.aborted) return;
       cleaner.start(life.signal);
-      mayTransfer = true;
-      for (const { metadata } of workspaceInformer.values()) workspaceTransfers.sync(metadata.name);
       void runWorkspaceSweeper(deps, life.signal);
       void removeStrayFiles(deps, (uid) => runners.has(uid), life.signal);
     });
@@ -379,11 +369,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   async function sweep(store: ArtifactStore): Promise<void> {
     const { pod, namespace, runtime, runtimeUid } = self;
     const of = { namespace, pod, runtime: { name: runtime, uid: runtimeUid }, intervalMs: deps.sweepIntervalMs };
-    const { caches, savedWorkspaces, hasArchive } = deps;
-    await runSweeper(
-      { client, clock, random, logger, store, keeper, caches, savedWorkspaces, hasArchive, ...of },
-      life.signal,
-    );
+    const { caches, hasArchive } = deps;
+    await runSweeper({ client, clock, random, logger, store, keeper, caches, hasArchive, ...of }, life.signal);
   }
 
   function setReady(next: boolean): void {
@@ -421,14 +408,11 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       const idle = new AbortController();
       drained = () => {
         if (runners.size > 0) return;
-        const logs = keeper && Promise.race([keeper.settled(), sleep(clock, keepLogsMs, idle.signal)]);
-        void Promise.all([logs, workspaceTransfers.drained(AbortSignal.any([idle.signal, life.signal]))]).then(() =>
-          idle.abort(),
-        );
+        if (keeper === undefined) idle.abort();
+        else void Promise.race([keeper.settled(), sleep(clock, keepLogsMs, idle.signal)]).then(() => idle.abort());
       };
       drained();
       await sleep(clock, timeoutMs, idle.signal);
-      idle.abort();
     },
     stop() {
       life.abort(new Error("the agent has stopped"));

@@ -9,7 +9,6 @@ import {
   ExecutionNotFoundError,
   type ExecutorHealth,
   ExecutorUnavailableError,
-  type HealthOptions,
   InvalidExecuteRequestError,
   SignalUnsupportedError,
   StillRunningError,
@@ -20,7 +19,7 @@ import { toMicros } from "#runtime/proto/time.ts";
 
 export interface ServiceOptions {
   readonly executions: Executions;
-  readonly health: (options: HealthOptions) => ExecutorHealth;
+  readonly health: () => ExecutorHealth;
   readonly log: Logger;
   readonly clock: Clock;
 }
@@ -55,8 +54,8 @@ export function runtimeService({ executions, health, log, clock }: ServiceOption
         return {};
       },
       Account: (request) => ({ usage: executions.account(request) }),
-      Health(request) {
-        const { bootTime, ...rest } = health(request);
+      Health() {
+        const { bootTime, ...rest } = health();
         const absent = {
           operations: false,
           oomGroup: false,

@@ -5,7 +5,6 @@ import { archiveFiles } from "./targets/archives.ts";
 import { batchResults } from "./targets/batch-results.ts";
 import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
-import { deliveries } from "./targets/deliveries.ts";
 import { dependencyFiles } from "./targets/dependency-files.ts";
 import { e2bRequests } from "./targets/e2b.ts";
 import { expressions } from "./targets/expressions.ts";
@@ -35,7 +34,6 @@ export const targets: readonly Target[] = [
   bodies(),
   requests(),
   gatewayRequests(),
-  deliveries(),
   e2bRequests(),
   patches(),
   labelSelectors(),

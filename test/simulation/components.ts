@@ -15,6 +15,9 @@ import type { World } from "./world.ts";
 export const componentNames = ["scheduler", "controllers", "replicaSets", "node"] as const;
 export type ComponentName = (typeof componentNames)[number];
 
+/** TTL of a finished job's workspace, in seconds. */
+const workspaceTtlSeconds = 20;
+
 /** Longer than any controller outage, so that a Run's stored data is recorded before it is old enough to sweep. */
 const sweepIntervalMs = 60_000;
 /** How long a completed WorkflowAction is kept, in seconds. */
@@ -32,13 +35,10 @@ export class Components {
   readonly #node: SimNode;
   readonly #clusterUid: string;
   readonly #defect: Defect;
-  /** The TTL of a finished job's workspace. */
-  readonly #workspaceTtlSeconds: number;
   #controllers: Controllers | undefined;
   readonly #living = new Map<ComponentName, Life>();
 
-  constructor(world: World, node: SimNode, clusterUid: string, defect: Defect, workspaceTtlSeconds = 20) {
-    this.#workspaceTtlSeconds = workspaceTtlSeconds;
+  constructor(world: World, node: SimNode, clusterUid: string, defect: Defect) {
     this.#world = world;
     this.#node = node;
     this.#clusterUid = clusterUid;
@@ -89,7 +89,7 @@ export class Components {
       case "controllers": {
         const settings: ControllerSettings = {
           pool: { image: "kruntimes:simulation", clusterUid: this.#clusterUid, sweepIntervalMs },
-          workflow: { workspaceTtlSeconds: this.#workspaceTtlSeconds },
+          workflow: { workspaceTtlSeconds },
           actions: { ttlSeconds: actionTtlSeconds },
           archive: { clusterRetentionSeconds },
           // A periodic resync would hide a missing timer.

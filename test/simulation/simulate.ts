@@ -13,7 +13,6 @@ import { progressProblem } from "./guarantees/progress.ts";
 import { resultRules } from "./guarantees/results.ts";
 import { retryRules } from "./guarantees/retries.ts";
 import { timeoutRules } from "./guarantees/timeouts.ts";
-import { scheduledTimeRule, unreportedResults } from "./guarantees/unattended.ts";
 import { actionRules } from "./rules/actions.ts";
 import { withArchiveRules } from "./rules/archive.ts";
 import { artifactRules } from "./rules/artifacts.ts";
@@ -118,7 +117,6 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     idleness,
     resultRules(world),
     timeoutRules(world),
-    scheduledTimeRule(world),
     cleanupRules(world),
     retryRules(world),
     discardedAttemptRules(world),
@@ -159,11 +157,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
         ? unsettledBatches(world, (claim) => node.storeOf(system.metadata.uid, claim))
         : options.functions
           ? unsettledFunctions(world)
-          : [
-              ...schedules.unsettled(),
-              ...unreportedResults(world),
-              ...(await unsettled(world, [...node.pods.values()])),
-            ],
+          : [...schedules.unsettled(), ...(await unsettled(world, [...node.pods.values()]))],
     );
   }
   if (world.violations.length === 0) {

@@ -1,9 +1,7 @@
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches, workflowRuns } from "#api/resources.ts";
-import { isIsolated } from "#controllers/pods.ts";
-import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { calmWorld } from "#test/simulation/calm-world.ts";
-import { restoreRules } from "#test/simulation/rules/restores.ts";
 import { storeIn } from "#test/simulation/workloads/pools.ts";
 import { namespace, resourceOf } from "#test/simulation/world.ts";
 import { ExecutionLog } from "./executions.ts";
@@ -12,12 +10,7 @@ import type { ProgramOptions } from "./generator/program.ts";
 import { play, type TestCluster } from "./play.ts";
 import type { Scenario } from "./scenario.ts";
 
-export const simulatedOptions: ProgramOptions = {
-  name: "flow",
-  runtimes: ["bash"],
-  approvers: true,
-  replacesPods: true,
-};
+export const simulatedOptions: ProgramOptions = { name: "flow", runtimes: ["bash"], approvers: true };
 
 /** The typical time in which one simulated component reacts to another. */
 export const simulatedLatencyMs = 30;
@@ -29,12 +22,8 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
     capacity: { resources: { runs: 64 } },
     isolatedPods: { max: 64 },
     artifactStore: storeIn("artifacts"),
-    saveWorkspaces: true,
-    // Longer than any step.
-    drain: { timeout: "1h" },
   };
-  // No workspace expires before a Retry from the failed step.
-  using calm = await calmWorld(runtime, 10, undefined, 86_400);
+  using calm = await calmWorld(runtime, 10);
   const { world } = calm;
   await world.user.of(persistentVolumeClaims).create({
     metadata: { name: "artifacts", namespace },
@@ -42,7 +31,7 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
   });
   await calm.elapse(1000);
   const log = new ExecutionLog();
-  world.addRules(restoreRules(world, world.report), {
+  world.addRules({
     start({ request, script }) {
       const run = world.runOf(request.runUid);
       if (run && !run.spec.mode?.task?.chunk) log.addScript(run, script.outputs.saw ?? "");
@@ -59,9 +48,6 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
     now: () => world.clock.now(),
     tick: () => calm.elapse(50),
     workflowRuns: () => world.objects(workflowRuns),
-    async replacePods() {
-      for (const pod of calm.pods()) if (!isIsolated(pod)) await world.user.of(pods).delete(pod.metadata);
-    },
     takeExecutions: async () => log.take(),
   };
   try {

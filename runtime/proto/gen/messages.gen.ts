@@ -192,9 +192,7 @@ export interface ForgetRequest {
 
 export type ForgetResponse = Readonly<Record<string, never>>;
 
-export interface HealthRequest {
-  readonly liveOwnersOnly: boolean;
-}
+export type HealthRequest = Readonly<Record<string, never>>;
 
 export interface HealthResponse {
   readonly healthy: boolean;

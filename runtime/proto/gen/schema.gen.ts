@@ -147,9 +147,7 @@ export const schema: Schema = {
       {"number":3,"name":"operation","type":"string"},
     ],
     ForgetResponse: [],
-    HealthRequest: [
-      {"number":1,"name":"liveOwnersOnly","type":"bool"},
-    ],
+    HealthRequest: [],
     HealthResponse: [
       {"number":1,"name":"healthy","type":"bool"},
       {"number":2,"name":"message","type":"string"},

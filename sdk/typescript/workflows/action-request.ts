@@ -32,7 +32,6 @@ const codes: Readonly<Record<ActionFailureReason, ActionErrorCode>> = {
   ApprovalDenied: "PermissionDenied",
   WorkflowCompleted: "FailedPrecondition",
   WorkflowNotCompleted: "FailedPrecondition",
-  CannotContinueJob: "FailedPrecondition",
   ArtifactMissing: "FailedPrecondition",
   NameCollision: "FailedPrecondition",
   ChildRefused: "FailedPrecondition",

@@ -110,8 +110,6 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     { ...rerun, freeBytes: 9 },
     { ...rerun, jobIds: [], outputsUseChangedInputs: true },
     { ...rerun, missingArtifact: message },
-    { ...rerun, missingArtifact: message, cannotContinue: message },
-    { ...changed, freeBytes: 9, cannotContinue: message },
     changed,
     { ...changed, jobIds: [] },
     { ...changed, jobIds: [], outputsUseChangedInputs: true },
@@ -129,6 +127,6 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
 
 export const workflowActionWalk: Walk = {
   samples: workflowActionSamples,
-  minimumPaths: 23,
+  minimumPaths: 21,
   essence: ({ value, context }) => [value, context.status.reason, context.status.resultingWorkflow !== undefined],
 };

@@ -1,6 +1,6 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import { cleanupLimit } from "./cleanup.ts";
-import { type Contexts, hasStatusFunction, holds, render, renderAll, type Status, tryEvaluate } from "./expressions.ts";
+import { type Contexts, holds, render, renderAll, type Status, tryEvaluate } from "./expressions.ts";
 import { runGate } from "./gate.ts";
 import { findDownloads, runScript } from "./script.ts";
 import {
@@ -21,10 +21,10 @@ export interface StepsResult extends Result {
   readonly contexts: Contexts;
 }
 
-/** Runs the steps of a job or an Action in order, except for the steps that a Retry has kept. */
-export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Result["steps"] = {}): Task<StepsResult> {
+/** Runs the steps of a job or an Action in order. */
+export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<StepsResult> {
   const { run } = scope;
-  const steps: Record<string, Result> = { ...kept };
+  const steps: Record<string, Result> = {};
   // The first cause for ending early determines the result.
   let ending: Phase | undefined;
   const isEnding = () => {
@@ -46,17 +46,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
   });
   const summarize = (): StepsResult => {
     const isFinal = Object.values(steps).some((step) => step.isFinal);
-    const first = Object.values(steps).find((step) => ["failure", "cancelled"].includes(conclusionOf(step)));
-    const causes: Result["causes"] =
-      first?.phase === "Failed" ? first.causes : [ending === "Failed" ? "Timeout" : "Other"];
-    return {
-      causes,
-      hasEndedEarly: ending !== undefined,
-      contexts: contexts(),
-      phase: ending ?? (hasFailed() ? "Failed" : "Succeeded"),
-      steps,
-      isFinal,
-    };
+    return { contexts: contexts(), phase: ending ?? (hasFailed() ? "Failed" : "Succeeded"), steps, isFinal };
   };
   const skipIfExcluded = (step: StepSpec) => {
     const isExcluded = !holds(step.if, contexts(), status());
@@ -64,8 +54,6 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
     return isExcluded;
   };
   for (const [index, step] of specs.entries()) {
-    const earlier = kept[required(step.id)];
-    if (earlier && !earlier.isInterrupted) continue;
     // If a suspension holds only steps that will be skipped, a Stop has nothing to cancel, but the timeout keeps counting.
     if (!canStartWork(run)() && !isEnding() && specs.slice(index).every(skipIfExcluded)) {
       const finished = summarize();
@@ -78,8 +66,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
     const isSkipped = () => !isWanted() || (isEnding() && !canCleanUp());
     yield canStartWork(run);
     if (isSkipped()) {
-      const isInterrupted = isEnding() && (isAborted() || !canCleanUp() || !hasStatusFunction(step.if));
-      steps[id] = { ...earlier, phase: "Skipped", isInterrupted };
+      steps[id] = { phase: "Skipped" };
       continue;
     }
     if (!status().success) run.applied.add(isEnding() ? "step: cleans up" : "step: runs after a failure");
@@ -87,11 +74,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
     const hasTimedOut = () => isCancelled() && ending === "Failed";
     const result = step.suspend
       ? yield* runGate(run, id, step.suspend, isEnding)
-      : yield* runStep(
-          { ...scope, contexts: contexts(), jobStatus, isCancelled, hasTimedOut, isAborted },
-          step,
-          earlier?.steps,
-        );
+      : yield* runStep({ ...scope, contexts: contexts(), jobStatus, isCancelled, hasTimedOut, isAborted }, step);
 
     steps[id] = { ...result, isTolerated: render(step["continue-on-error"], contexts()) === "true" };
     if (result.phase === "Failed" && steps[id].isTolerated) run.applied.add("step: continue-on-error");
@@ -100,7 +83,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
   return summarize();
 }
 
-function* runStep(outer: StepScope, step: StepSpec, kept: Result["steps"]): Task<Result> {
+function* runStep(outer: StepScope, step: StepSpec): Task<Result> {
   const scope = tryEvaluate(() => ({
     ...outer,
     env: { ...outer.env, ...renderAll(step.env, outer.contexts) },
@@ -108,10 +91,10 @@ function* runStep(outer: StepScope, step: StepSpec, kept: Result["steps"]): Task
     downloads: step.artifacts ? findDownloads(outer.run, step.artifacts) : outer.downloads,
   }));
   if (scope === undefined) return { phase: "Failed" };
-  return yield* step.uses === undefined ? runScript(scope, step) : runAction(scope, step, kept);
+  return yield* step.uses === undefined ? runScript(scope, step) : runAction(scope, step);
 }
 
-function* runAction(scope: StepScope, step: StepSpec, kept: Result["steps"]): Task<Result> {
+function* runAction(scope: StepScope, step: StepSpec): Task<Result> {
   const { run } = scope;
   const action = required(run.program.actions[required(step.uses)]);
   const given = tryEvaluate(() => renderAll(step.with, scope.contexts));
@@ -124,7 +107,7 @@ function* runAction(scope: StepScope, step: StepSpec, kept: Result["steps"]): Ta
     wasCancelled ||= !timeout() && scope.isCancelled();
     return timeout() || scope.hasTimedOut();
   };
-  const result = yield* runSteps({ ...scope, contexts, env, hasTimedOut }, action.steps, kept);
+  const result = yield* runSteps({ ...scope, contexts, env, hasTimedOut }, action.steps);
   run.applied.add(timeout() ? "Action: times out" : "Action: runs");
-  return { ...result, ...withOutputs(wasCancelled ? "Cancelled" : result.phase, action.outputs, result.contexts) };
+  return withOutputs(wasCancelled ? "Cancelled" : result.phase, action.outputs, result.contexts);
 }
