@@ -44,6 +44,8 @@ export type JobEvent =
   | {
       type: "WORKSPACE_REFUSED";
       reason: "ChildRefused" | "PodStartFailed";
+      /** Set if a service has crashed after a step other than the setup of the services began. */
+      duringOwnSteps?: boolean;
       message: string;
       continued?: boolean;
       now: number;
@@ -95,6 +97,11 @@ export const jobSetup = setup({
     /** No step is active or may still clean up, `retry` allows another attempt, and nobody rejected or stopped the work. */
     stoppedWithAttemptsLeft: ({ context }, end: CleanupFacts & updates.RetryFacts) =>
       hasStopped(context.status, end) && hasAttemptsLeft(context.status, end),
+    /** The job's own steps have not begun. A service that crashes later has time to recover. */
+    failedAtStart: (_, { duringOwnSteps }: { duringOwnSteps?: boolean }) => !duringOwnSteps,
+    /** The job's own steps have not begun, but a step is waiting for the Pod or is setting up the services. */
+    failedAtStartOfStep: ({ context }, { duringOwnSteps }: { duringOwnSteps?: boolean }) =>
+      !duringOwnSteps && (context.status.steps ?? []).some(isActive),
     /** A step has yet to start. */
     aStepIsWaiting: ({ context }) => (context.status.steps ?? []).some(({ phase }) => phase === "Waiting"),
     /** Only skipped steps have ended, so no files can be lost. */

@@ -85,14 +85,14 @@ export const whileRunning = jobSetup.createStateConfig({
     ],
     WORKSPACE_REFUSED: [
       {
-        guard: "aStepIsActive",
+        guard: { type: "failedAtStartOfStep", params: ({ event }) => event },
         target: "Stopping",
         actions: write(updates.stop),
         description:
           "The API server rejected the job's workspace, or the job's dedicated Pod cannot start. The running step is asked to stop.",
         meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
       },
-      failAsRejected,
+      { guard: { type: "failedAtStart", params: ({ event }) => event }, ...failAsRejected },
     ],
   },
 }).on;

@@ -80,11 +80,12 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
   NAME_TAKEN: (context, job) => observeTaken(context, "PersistentWorkspace", unusedWorkspace(context, job)),
   WORKSPACE_REFUSED(context, job) {
     const workspace = unusedWorkspace(context, job);
-    const failure = (workspace && startFailure(workspace.found)) ?? crashAtStart(context, job);
+    const failure = (workspace && startFailure(workspace.found)) ?? crashIn(workspaceOf(context, job));
     if (failure !== undefined)
       return {
         reason: "PodStartFailed",
         message: budgetOf(context).clip(failure),
+        ...(haveOwnStepsBegun(context, job) && { duringOwnSteps: true }),
         ...continuedMarker(context),
         now: context.now,
       };
@@ -134,13 +135,10 @@ function unusedWorkspace(context: JobContext, job: JobFields): Requested<Persist
   return { name, found: context.workspaces.get(name) ?? { kind: "absent" } };
 }
 
-/** Reports a crashing service until the job's own steps begin. After that, the service has time to recover. */
-function crashAtStart(context: JobContext, job: JobFields): string | undefined {
-  const crash = crashIn(workspaceOf(context, job));
-  if (crash === undefined) return undefined;
+/** The steps that set up the job's services do not count. */
+function haveOwnStepsBegun(context: JobContext, { steps = [] }: JobFields): boolean {
   const setup = stepsOf(context.job).filter(({ work }) => stepRunners[work.kind]?.startsServices(context, work));
-  const ownSteps = job.steps?.filter((step) => !setup.some(({ name }) => name === step.name));
-  return ownSteps?.some((step) => wasUsed(context, step)) ? undefined : crash;
+  return steps.some((step) => !setup.some(({ name }) => name === step.name) && wasUsed(context, step));
 }
 
 const hasFiles = (context: JobContext, { steps = [] }: JobFields): boolean =>

@@ -161,7 +161,7 @@ const jobRules: Oracle = {
       EMPTY_WORKSPACE_LOST: nothingEnded,
       WORKSPACE_MISSING: nothingEnded,
       NAME_TAKEN: nothingEnded,
-      WORKSPACE_REFUSED: true,
+      WORKSPACE_REFUSED: (_, event) => field(event, "duringOwnSteps") !== true,
     },
     Suspended: { STEPS: stepsDiffer, ...always("CANCEL", "TIME_OUT", "WORKSPACE_LOST") },
     Stopping: { STEPS: stepsDiffer, STEPS_ENDED: true, SUSPENSION_SEEN: true },

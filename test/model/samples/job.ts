@@ -74,7 +74,10 @@ export const jobSamples: Samples<JobEvent> = {
   EMPTY_WORKSPACE_LOST: [{ type: "EMPTY_WORKSPACE_LOST", message, now: at(3) }],
   WORKSPACE_MISSING: [{ type: "WORKSPACE_MISSING" }],
   NAME_TAKEN: [{ type: "NAME_TAKEN", message, now: at(3) }],
-  WORKSPACE_REFUSED: [{ type: "WORKSPACE_REFUSED", reason: "ChildRefused", message, now: at(3) }],
+  WORKSPACE_REFUSED: [
+    { type: "WORKSPACE_REFUSED", reason: "ChildRefused", message, now: at(3) },
+    { type: "WORKSPACE_REFUSED", reason: "PodStartFailed", duringOwnSteps: true, message, now: at(3) },
+  ],
   SUSPENSION_SEEN: [suspendedRun, resumedRun],
   TIME_OUT: [{ type: "TIME_OUT", message, now: at(18) }],
 };
