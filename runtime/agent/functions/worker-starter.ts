@@ -260,6 +260,7 @@ export class WorkerStarter {
 
 function describeExit(exit: ExecutionExit | undefined): string {
   if (exit === undefined) return "the container of the Runtime restarted";
+  if (exit.cause === "executor-stopped") return "the container of the Runtime was stopped";
   const how = exit.signal ?? `exit code ${exit.exitCode}`;
   return [exit.outOfMemory ? `${how} (OOMKilled)` : how, exit.message].filter(Boolean).join(": ");
 }
