@@ -171,8 +171,5 @@ function* runAttempts(instance: Instance): Task<JobResult> {
     if (result.phase !== "Failed" || failures + 1 >= (job.retry?.attempts ?? 1) || isCancelled()) return result;
     run.applied.add(result.isFinal ? "job: no retry after a decision" : "job: retry");
     if (result.isFinal) return result;
-    // A step's failure takes effect after a suspension, but a timeout takes effect immediately.
-    if (!result.hasTimedOut) yield anyOf(canStartWork(run), isCancelled);
-    if (isCancelled()) return result;
   }
 }

@@ -30,7 +30,6 @@ export interface JobResult extends Result {
   readonly instances?: readonly JobResult[];
   /** A newer member of its concurrency group replaced the job. */
   readonly isReplaced?: boolean;
-  readonly hasTimedOut?: boolean;
   readonly hasBatch?: boolean;
 }
 

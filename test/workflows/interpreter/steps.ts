@@ -15,7 +15,12 @@ import {
 import { anyOf, type Task, timeoutOf } from "./timeline.ts";
 import { resolveInputs, withOutputs } from "./values.ts";
 
-export interface StepsResult extends Result {
+interface StepResult extends Result {
+  /** Whether only a suspension kept the steps from ending, so that a later Stop had nothing to cancel. */
+  readonly wasHeld?: boolean | undefined;
+}
+
+export interface StepsResult extends StepResult {
   readonly steps: Readonly<Record<string, Result>>;
   /** The contexts for the outputs of the job or Action. */
   readonly contexts: Contexts;
@@ -27,7 +32,9 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
   const steps: Record<string, Result> = {};
   // The first cause for ending early determines the result.
   let ending: Phase | undefined;
+  let ignoresStop = false;
   const isEnding = () => {
+    if (ignoresStop) return false;
     ending ??= scope.hasTimedOut() ? "Failed" : scope.isCancelled() ? "Cancelled" : undefined;
     return ending !== undefined;
   };
@@ -55,10 +62,10 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
   };
   for (const [index, step] of specs.entries()) {
     // If a suspension holds only steps that will be skipped, a Stop has nothing to cancel, but the timeout keeps counting.
-    if (!canStartWork(run)() && !isEnding() && specs.slice(index).every(skipIfExcluded)) {
-      const finished = summarize();
+    if (!canStartWork(run)() && !scope.isCancelled() && specs.slice(index).every(skipIfExcluded)) {
+      const [hadTimedOut, finished] = [isEnding(), summarize()];
       yield canStartWork(run);
-      if (!scope.hasTimedOut()) return finished;
+      if (hadTimedOut || !scope.hasTimedOut()) return { ...finished, wasHeld: true };
     }
     const id = required(step.id);
     const isWanted = () => !isAborted() && holds(step.if, contexts(), status());
@@ -72,18 +79,24 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
     if (!status().success) run.applied.add(isEnding() ? "step: cleans up" : "step: runs after a failure");
     const isCancelled = () => isEnding() && !isWanted();
     const hasTimedOut = () => isCancelled() && ending === "Failed";
-    const result = step.suspend
+    const wasEnding = isEnding();
+    const result: StepResult = step.suspend
       ? yield* runGate(run, id, step.suspend, isEnding)
       : yield* runStep({ ...scope, contexts: contexts(), jobStatus, isCancelled, hasTimedOut, isAborted }, step);
 
     steps[id] = { ...result, isTolerated: render(step["continue-on-error"], contexts()) === "true" };
     if (result.phase === "Failed" && steps[id].isTolerated) run.applied.add("step: continue-on-error");
+    if (result.wasHeld && !wasEnding && !scope.hasTimedOut()) {
+      [ending, ignoresStop] = [undefined, true];
+      if (specs.slice(index + 1).every(skipIfExcluded)) return summarize();
+      ignoresStop = false;
+    }
   }
   if (isAborted() && !run.isTerminated()) run.applied.add("step: the time for cleanup ends");
   return summarize();
 }
 
-function* runStep(outer: StepScope, step: StepSpec): Task<Result> {
+function* runStep(outer: StepScope, step: StepSpec): Task<StepResult> {
   const scope = tryEvaluate(() => ({
     ...outer,
     env: { ...outer.env, ...renderAll(step.env, outer.contexts) },
@@ -94,7 +107,7 @@ function* runStep(outer: StepScope, step: StepSpec): Task<Result> {
   return yield* step.uses === undefined ? runScript(scope, step) : runAction(scope, step);
 }
 
-function* runAction(scope: StepScope, step: StepSpec): Task<Result> {
+function* runAction(scope: StepScope, step: StepSpec): Task<StepResult> {
   const { run } = scope;
   const action = required(run.program.actions[required(step.uses)]);
   const given = tryEvaluate(() => renderAll(step.with, scope.contexts));
@@ -109,5 +122,6 @@ function* runAction(scope: StepScope, step: StepSpec): Task<Result> {
   };
   const result = yield* runSteps({ ...scope, contexts, env, hasTimedOut }, action.steps);
   run.applied.add(timeout() ? "Action: times out" : "Action: runs");
-  return withOutputs(wasCancelled ? "Cancelled" : result.phase, action.outputs, result.contexts);
+  const { phase, wasHeld } = result;
+  return { ...withOutputs(wasCancelled && !wasHeld ? "Cancelled" : phase, action.outputs, result.contexts), wasHeld };
 }

@@ -46,7 +46,6 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
     ...result,
     ...withOutputs(result.phase, job.outputs, result.contexts),
     artifacts: workspace.artifacts,
-    hasTimedOut: hasTimedOut(),
   };
 }
 
