@@ -36,8 +36,11 @@ function deadline(start: string | undefined, ms: number | undefined, state: Omit
 export function deadlinesOf(world: World, flow: WorkflowRun): Deadline[] {
   const { metadata, spec, status } = flow;
   const hasFired = status?.reason === "TimedOut";
-  const isPending = !hasEnded(status?.phase) && !hasFired && status?.shutdown !== "Terminate";
   const jobs = jobsOf(world, flow).filter(({ isMatrix }) => !isMatrix);
+  // The cleanup steps of a stopped job already have a time limit, which `cleanup.ts` checks.
+  const isLimited = (job: JobView) => hasEnded(job.status.phase) || (job.status.phase === "Stopping" && !job.spec.uses);
+  const hasOnlyCleanupSteps = status?.phase === "Stopping" && jobs.every(isLimited);
+  const isPending = !hasEnded(status?.phase) && !hasFired && status?.shutdown !== "Terminate" && !hasOnlyCleanupSteps;
   const steps = jobs.flatMap((job) => allStepsOf(world, job));
   return [
     ...deadline(status?.startTime, timeoutMsOf(spec), { subject: `WorkflowRun ${metadata.name}`, isPending, hasFired }),

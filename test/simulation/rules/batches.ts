@@ -1,5 +1,5 @@
 import { readLedger, succeededOf, unfinishedOf } from "#api/batch-ledger.ts";
-import { completionsOf, hasBatchEnded, isBatchDone, linesOf } from "#api/batches.ts";
+import { completionsOf, hasBatchEnded, isBatchDone, linesOf, listedSpec } from "#api/batches.ts";
 import type { ItemResult, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
@@ -11,7 +11,7 @@ import { failsAlways } from "../item-worker.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
-const ledgerOf = ({ spec, status }: Batch) => readLedger(status?.ledger, completionsOf(spec));
+const ledgerOf = (batch: Batch) => readLedger(batch.status?.ledger, completionsOf(listedSpec(batch)));
 
 /** Every index is in exactly one state, and a recorded success is never taken back. */
 export function batchRules(report: Report): Rule {
@@ -19,13 +19,14 @@ export function batchRules(report: Report): Rule {
     change({ resource, object, previous }) {
       if (resource !== resourceOf(batches) || previous === undefined) return;
       const [batch, old] = [object, previous] as unknown as [Batch, Batch];
-      const [ledger, completions] = [ledgerOf(batch), completionsOf(batch.spec)];
+      const [ledger, completions] = [ledgerOf(batch), completionsOf(listedSpec(batch))];
       const succeeded = succeededOf(ledger, completions);
       const states = [ledger.pending, ledger.failed, succeeded, ...ledger.chunks.map(({ indexes }) => indexes)];
       const phase = batch.status?.phase;
       const rules = {
         "every index is in exactly one state": states.reduce((sum, set) => sum + sizeOf(set), 0) === completions,
-        "a success is final": subtract(succeededOf(ledgerOf(old), completions), succeeded).length === 0,
+        "a success is final":
+          subtract(succeededOf(ledgerOf(old), completionsOf(listedSpec(old))), succeeded).length === 0,
         "only a retry forgets a failure":
           subtract(ledgerOf(old).failed, ledger.failed).length === 0 || old.status?.attempt !== batch.status?.attempt,
         "a Batch ends after its chunks": !hasBatchEnded(phase) || ledger.chunks.length === 0,

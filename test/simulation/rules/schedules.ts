@@ -142,6 +142,9 @@ export class ScheduleRules implements Rule {
   #checkStart(entry: Entry, { time, object }: ScheduledRun): string | undefined {
     const decidedAfter = this.#decidedAfter;
     const others = (where: (run: ScheduledRun) => boolean) => entry.runs.filter(where).length;
+    // Identical entries are independent, and a Retry can give one of them several active runs.
+    const copiesWith = (where: (run: ScheduledRun) => boolean) =>
+      new Set(entry.runs.filter(where).map((run) => run.object.metadata.labels?.[labels.scheduleId])).size;
     const violations = this.#recentVersions(entry).map(({ schedule, copies, times }) => {
       const { concurrencyPolicy: policy, startingDeadlineSeconds = Number.POSITIVE_INFINITY } = schedule;
       if (!times.includes(time) || time > this.#now + maxSkewMs) return "a run starts only for a time of its entry";
@@ -153,9 +156,9 @@ export class ScheduleRules implements Rule {
       if (decidedAfter > time + startingDeadlineSeconds * 1000 && !hasReplaced)
         return "no run starts after its deadline";
       const isActive = ({ activeSince = this.#now }: ScheduledRun) => activeSince < decidedAfter;
-      if (policy === "Forbid" && others(isActive) >= copies) return "Forbid waits for the entry's active run";
+      if (policy === "Forbid" && copiesWith(isActive) >= copies) return "Forbid waits for the entry's active run";
       const isStuck = (run: ScheduledRun) => isStoppedBySchedule(run.object) && this.#now - run.createdAt > cleanupMs;
-      if (policy === "Replace" && others((run) => isActive(run) && !isStuck(run)) >= copies)
+      if (policy === "Replace" && copiesWith((run) => isActive(run) && !isStuck(run)) >= copies)
         return "Replace stops the entry's active run first";
       return undefined;
     });
