@@ -9,6 +9,7 @@ import { conditionValue } from "./conditions.ts";
 import { toleranceMs } from "./timeouts.ts";
 import {
   allStepsOf,
+  attemptOf,
   definitionOf,
   isSuspended,
   type JobView,
@@ -116,7 +117,7 @@ export function cleanupRules(world: World): Rule {
     const membership = old.status?.concurrency?.find(({ job }) => job === undefined)?.phase;
     if (membership === "Pending" || membership === "Cancelled" || jobsOf(world, old).length === 0) return;
     // A retried run has to join its group again, and even its cleanup jobs need the group.
-    if (membership === undefined && definitionOf(world, flow).concurrency) return;
+    if (attemptOf(flow) > 1 && membership === undefined && definitionOf(world, flow).concurrency) return;
     if (reason === "TimedOut" && isOutOfTime(flow, flow.status?.startTime)) return;
     const wasStopped = status.phase !== "Failed" && (status.reason === "Stopped" || status.reason === "TimedOut");
     world.check("cleanup jobs run", !wasStopped, subject, `${status.phase} ${status.reason}: ${status.message}`);

@@ -37,9 +37,13 @@ export function deadlinesOf(world: World, flow: WorkflowRun): Deadline[] {
   const { metadata, spec, status } = flow;
   const hasFired = status?.reason === "TimedOut";
   const jobs = jobsOf(world, flow).filter(({ isMatrix }) => !isMatrix);
-  // The cleanup steps of a stopped job already have a time limit, which `cleanup.ts` checks.
-  const isLimited = (job: JobView) => hasEnded(job.status.phase) || (job.status.phase === "Stopping" && !job.spec.uses);
-  const hasOnlyCleanupSteps = status?.phase === "Stopping" && jobs.every(isLimited);
+  // The cleanup steps of a stopped job already have a time limit, which `cleanup.ts` checks. An expanded matrix is
+  // judged by its instances.
+  const isLimited = (job: JobView) =>
+    job.status.instances !== undefined ||
+    hasEnded(job.status.phase) ||
+    (job.status.phase === "Stopping" && !job.spec.uses);
+  const hasOnlyCleanupSteps = status?.phase === "Stopping" && jobsOf(world, flow).every(isLimited);
   const isPending = !hasEnded(status?.phase) && !hasFired && status?.shutdown !== "Terminate" && !hasOnlyCleanupSteps;
   const steps = jobs.flatMap((job) => allStepsOf(world, job));
   return [

@@ -86,6 +86,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
 
     steps[id] = { ...result, isTolerated: render(step["continue-on-error"], contexts()) === "true" };
     if (result.phase === "Failed" && steps[id].isTolerated) run.applied.add("step: continue-on-error");
+    // The Action was done before any Stop, so the job keeps its result too, unless another step would have run.
     if (result.wasHeld && !wasEnding && !scope.hasTimedOut()) {
       [ending, ignoresStop] = [undefined, true];
       if (specs.slice(index + 1).every(skipIfExcluded)) return summarize();
