@@ -26,7 +26,13 @@ export const agentVersions = {
   caches: 6,
   /** Adds the input files, kept files and artifacts of Batches. */
   batchFiles: 6,
-  current: 6,
+  /** Gives programs the tokens of a ServiceAccount. */
+  identity: 7,
+  /** Adds `maxBackoff` and `retryableExitCodes` to `retryPolicy`. */
+  retrySelection: 7,
+  /** Saves and restores workspaces. */
+  savedWorkspaces: 7,
+  current: 7,
 } as const;
 
 interface Container {
@@ -61,11 +67,13 @@ export function agentVersionOf(pod: AgentPod): number {
  * On an older Pod, the step warns that caching is off.
  */
 export function requiredAgentVersion({
-  spec: { source, mode, paused, isolation, resources },
+  spec: { source, mode, paused, isolation, resources, identity, retryPolicy },
   status,
 }: Pick<Run, "spec" | "status">): number {
   const { task, session, function: handler } = mode ?? {};
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
+  if (identity !== undefined) return agentVersions.identity;
+  if (isAnySet(retryPolicy?.maxBackoff, retryPolicy?.retryableExitCodes)) return agentVersions.retrySelection;
   // Only the worker can recognize an application, so this relies on the usual names. An older agent would fail every call.
   if (/\.(?:app|application|default)$/.test(handler?.handler ?? "")) return agentVersions.webApps;
   if (task?.cache !== undefined && task.shared === undefined) return agentVersions.caches;

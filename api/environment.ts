@@ -11,3 +11,6 @@ export function isReservedVariable(name: string): boolean {
 
 /** Variable names that are valid in shells, Python and JavaScript. */
 export const variableName = /^[A-Za-z_][A-Za-z0-9_]*$/;
+
+/** Set to `1` for a background process that kruntimes starts again on another Pod. Such a process does not prevent a save. */
+export const helperVariable = "KRUNTIME_HELPER";

@@ -226,6 +226,8 @@ const persistentWorkspace = defineKind({
     Bound: "The workspace is bound to a Pod.",
     PodReady: "The bound Pod is ready.",
     InUse: "Unfinished Runs refer to the workspace.",
+    Saved: "The artifact store has the latest files of the workspace.",
+    Restored: "The files of `spec.restoreFrom` are in the workspace.",
   },
   admission: "configurable",
   gatewayVerbs: [],
@@ -264,6 +266,13 @@ const workflow = defineKind({
     text("Schedule", ".status.schedule", "Entries of `on.schedule`."),
     // kubectl prints a date column as an age, which is invalid for a time in the future.
     text("Next", ".status.nextScheduleTime", "Next scheduled time."),
+    text("Last result", ".status.lastRun.result", "Result of the run that finished most recently."),
+    {
+      name: "Last success",
+      type: "date",
+      jsonPath: ".status.lastSuccessTime",
+      description: "Time since a run last succeeded.",
+    },
     age,
     wide({
       name: "Last schedule",

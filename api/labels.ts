@@ -33,6 +33,10 @@ export const labels = {
   schedule: "workflows.kruntimes.io/schedule",
   /** On a WorkflowRun that `on.schedule` started, the `id` of its entry in the Workflow's `status.schedules`. */
   scheduleId: "workflows.kruntimes.io/schedule-id",
+  /** On a WorkflowRun that a backfill started, the `id` of its entry in the Workflow's `status.schedules`. */
+  backfill: "workflows.kruntimes.io/backfill",
+  /** Set to `webhook` on a WorkflowRun that `on.webhook` started. */
+  trigger: "workflows.kruntimes.io/trigger",
   actor: "workflows.kruntimes.io/actor",
   action: "workflows.kruntimes.io/action",
   creator: "workflows.kruntimes.io/creator",
@@ -54,6 +58,8 @@ export const annotations = {
   actor: "workflows.kruntimes.io/actor",
   /** On a Run, Function, Batch or WorkflowRun, the user whose share of a Runtime it uses. Admission sets and protects it. */
   submitter: "kruntimes.io/submitter",
+  /** On a WorkflowRun that `on.webhook` started, JSON with `authentication`, and the unverified `sender`, `event` and `id`. */
+  delivery: "workflows.kruntimes.io/delivery",
   /** On a Batch, the local base directory of its input files, if the client inferred it from a list of paths. */
   inferredBaseDir: "kruntimes.io/inferred-base-dir",
   /** On an object that a client created with an idempotency key, a hash of the request. */
@@ -74,10 +80,16 @@ export const annotations = {
   restoredFrom: "kruntimes.io/restored-from",
   /** On a WorkflowRun that its schedule entry replaces, `UID/ATTEMPT/TIME`. It stops that attempt. */
   replaced: "kruntimes.io/replaced",
+  /** On a WorkflowRun, the time (RFC 3339) before which no TTL or retention deletes it. */
+  keepUntil: "kruntimes.io/keep-until",
   /** On a Runtime Pod, the time at which it stopped accepting new work (RFC 3339). */
   draining: "kruntimes.io/draining",
   /** Set to `true` on a Runtime Pod that is draining only because its node is cordoned. */
   cordoned: "kruntimes.io/cordoned",
+  /** On a Runtime Pod that was already draining, the time at which its node was cordoned (RFC 3339). */
+  cordonedAt: "kruntimes.io/cordoned-at",
+  /** On a PersistentWorkspace, the result of the agent's latest save or restore, as JSON. */
+  transferReport: "kruntimes.io/transfer-report",
   /** On the ReplicaSet of an isolated Pod, the UID of the only workspace that can use the Pod. */
   reservedFor: "kruntimes.io/reserved-for",
   /** On the Lease of a Runtime Pod, the address and certificate of its agent, as JSON. */

@@ -1,4 +1,4 @@
-import { hash8 } from "#util/hash.ts";
+import { hash8, sha256 } from "#util/hash.ts";
 
 /** The maximum length of a Kubernetes label value, and of any name that is used as a label value. */
 export const maxLabelLength = 63;
@@ -85,6 +85,11 @@ export function childWorkflowRunName(id: JobAttemptIdentity): string {
 /** Returns the name of the WorkflowRun that an `on.schedule` entry starts at the given time, in milliseconds since the epoch. */
 export function scheduledRunName(workflow: string, entry: number | string, time: number): string {
   return hashed([workflow.slice(0, 40), `${time / 60_000}`], ["schedule", workflow, entry, time]);
+}
+
+/** Returns the name of the WorkflowRun for a webhook delivery. The hash has 80 bits, because a collision would drop a delivery. */
+export function deliveredRunName(workflow: string, key: string | readonly string[]): string {
+  return `${namePart(workflow.slice(0, 40))}-${sha256(JSON.stringify([workflow, key])).slice(0, 20)}`;
 }
 
 /** Returns the name of the ControllerRevision that holds the templates from which a WorkflowRun started. */

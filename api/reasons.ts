@@ -79,8 +79,8 @@ const failures = {
   ],
   ArtifactStoreUnavailable: ["The artifact store did not respond in time.", "Check the store's volume or bucket."],
   SecretNotAvailable: [
-    "A Secret or ConfigMap that the Run refers to is not available.",
-    "Add the Secret or ConfigMap to spec.secrets or spec.configMaps of the Runtime, and check that it has the required keys.",
+    "A Secret, ConfigMap or ServiceAccount token that the Run needs is not available.",
+    "Add the Secret or ConfigMap to spec.secrets or spec.configMaps of the Runtime, and check that it has the required keys. For a token, check spec.identity of the Runtime and the permission of its agent.",
   ],
   WorkspaceLost: [
     "The Pod that held the workspace no longer exists, so the workspace's files are lost.",
@@ -114,6 +114,10 @@ const waiting = {
   WorkspacePodMismatch: [
     "The Pod that the workspace is bound to was replaced.",
     "Create a new workspace. The current workspace will become Lost.",
+  ],
+  WorkspaceInTransfer: [
+    "The workspace is being saved or restored, or has been saved because its Pod is about to be removed.",
+    "A job continues automatically. For other Runs, check the conditions of the workspace.",
   ],
   WorkspacePodNotReady: ["The workspace's Pod is not ready.", "Wait until the Pod is ready again."],
   AffinityNotSatisfied: [
@@ -165,6 +169,17 @@ const workspace = {
     "See the status message. Check the job's container and services, and the Runtime's isolatedPods.allowedImages.",
   ],
   BoundPodFailed: ["The bound Pod has failed or terminated.", "Create a new workspace."],
+  Saving: ["The workspace is saved as soon as its running Runs have finished.", "No action is needed."],
+  Saved: ["The workspace's files are in the artifact store.", "To use them, run krt workspace restore OLD NEW."],
+  SaveFailed: [
+    "The workspace could not be saved.",
+    "Fix the problem in the message. The save is retried while the Pod exists.",
+  ],
+  Restored: ["The saved files are in the workspace.", "No action is needed."],
+  RestoreFailed: [
+    "The saved files could not be restored, so the workspace cannot be used.",
+    "Fix the problem in the message, and restore the files as another workspace.",
+  ],
   PodReady: ["The bound Pod is ready.", "No action is needed."],
   PodNotReady: [
     "The bound Pod is not ready, but the workspace's files still exist.",
@@ -200,7 +215,10 @@ const workflow = {
     "Check the webhook with krt doctor, and then start a new run.",
   ],
   GateStopped: ["The gate (approval step) was stopped.", "See the status message for the cause."],
-  TimedOut: ["The run exceeded spec.timeout.", "Increase spec.timeout, or make the jobs faster."],
+  TimedOut: [
+    "The run exceeded spec.timeout.",
+    "Increase spec.timeout of the WorkflowRun or its Workflow, or make the jobs faster.",
+  ],
   InvalidWorkflow: [
     "The workflow definition is invalid.",
     "Correct the field that is mentioned in the status message.",
@@ -296,6 +314,10 @@ const action = {
   NothingToRetry: [
     "There are no jobs to retry.",
     "To rerun a job that succeeded, use krt workflow retry NAME --job JOB.",
+  ],
+  CannotContinueJob: [
+    "A Retry with fromFailedStep includes a job that cannot continue from its failed step. Nothing was changed.",
+    "To repeat all steps of the failed jobs, use krt workflow retry NAME. To continue only the other jobs, select them with --node-field-selector.",
   ],
   InvalidNodeFieldSelector: [
     "The selector is malformed or uses an unknown field.",
@@ -425,10 +447,18 @@ const template = {
 
 /** The reasons that appear only in Events. */
 const event = {
+  JobMoved: [
+    "A job has saved its files and released its Pod, or continues with those files on a new Pod.",
+    "No action is needed.",
+  ],
   PodLost: ["The Run's Pod was lost before the Run started, so the Run is rescheduled.", "No action is needed."],
   FailedCreate: [
     "The controller could not store a revision of the Function.",
     "See the Event's message for the cause.",
+  ],
+  MissedSchedule: [
+    "A scheduled time started no run, for example because the previous run was still active or the controller was down.",
+    "To process the missed times, run `krt workflow backfill`.",
   ],
   JobDetailsLost: [
     "A ControllerRevision that stores the jobs of a large WorkflowRun was deleted or replaced, so the run cannot continue.",
@@ -521,6 +551,15 @@ export const finalRunFailures: ReadonlySet<RunFailureReason> = new Set([
 
 /** Failures that may not recur on another attempt. These are the valid values of `retryPolicy.retryableReasons`. */
 export const retryableRunFailures = runFailureReasons.filter((reason) => !finalRunFailures.has(reason));
+
+/** Which of these reasons a job reports for a lost Pod depends on timing, so `retry` selects all of them as `PodLost`. */
+export const podLossReasons: readonly RunFailureReason[] = ["PodDeleted", "PodEvicted", "NodeLost", "WorkspaceLost"];
+
+/** The valid values of `retry.reasons` in a job or step. */
+export const retryReasons = [
+  "PodLost" as const,
+  ...retryableRunFailures.filter((reason) => !podLossReasons.includes(reason)),
+];
 
 /** The reasons grouped by subject, in the order of the reference. */
 export const reasonGroups: readonly { readonly title: string; readonly reasons: readonly Reason[] }[] = [

@@ -1,6 +1,7 @@
 import type { Run } from "./kinds/run.ts";
 import type { RuntimeSpec } from "./kinds/runtime.ts";
 import type { ReferenceKind } from "./pod-layout.ts";
+import { identityKey, offeredIdentityKeys } from "./program-identity.ts";
 
 /** A Secret or ConfigMap that a Run names. */
 export interface Reference {
@@ -39,9 +40,16 @@ export function isListed(runtime: Pick<RuntimeSpec, "secrets" | "configMaps">, {
 /** Returns `Secret/NAME` or `ConfigMap/NAME`. */
 export const referenceKey = ({ kind, name }: Pick<Reference, "kind" | "name">): string => `${kind}/${name}`;
 
-/** Returns the {@link referenceKey} of every object that the Runtime's Runs may refer to. */
-export function listedKeys(runtime: Pick<RuntimeSpec, "secrets" | "configMaps">): string[] {
-  return (["Secret", "ConfigMap"] as const).flatMap((kind) =>
+/** Returns the {@link referenceKey} of every object that the Runtime's Runs may refer to, and the keys of its identity. */
+export function listedKeys(runtime: Pick<RuntimeSpec, "secrets" | "configMaps" | "identity">): string[] {
+  const objects = (["Secret", "ConfigMap"] as const).flatMap((kind) =>
     (runtime[listedIn[kind]] ?? []).map((name) => referenceKey({ kind, name })),
   );
+  return [...objects, ...offeredIdentityKeys(runtime.identity)];
+}
+
+/** Returns the {@link listedKeys} that a Run needs, sorted. */
+export function requiredKeys(run: Pick<Run, "spec">): string[] {
+  const { identity } = run.spec;
+  return [...new Set(referencesOf(run).map(referenceKey)), ...(identity ? [identityKey(identity)] : [])].sort();
 }

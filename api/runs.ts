@@ -40,38 +40,60 @@ export function modeOf(spec: Pick<RunSpec, "mode">): "task" | "function" | "sess
   return spec.mode?.function === undefined ? "task" : "function";
 }
 
-export interface Retry {
-  /** The total number of attempts, at least 1. */
-  readonly maxAttempts: number;
+/** Which failures a Run, a step or a job retries, and after which delay. */
+export interface RetryRules {
   /** Delay before the second attempt in milliseconds. */
   readonly backoffMs: number;
-  /** The reasons to retry. If empty, all retryable reasons are retried. */
+  /** Defaults to one minute. */
+  readonly maxBackoffMs?: number;
+  /** A failure is retried if either list contains it, or if both lists are empty. */
+  readonly reasons?: readonly RunFailureReason[];
+  readonly exitCodes?: readonly number[];
+}
+
+export interface Retry extends RetryRules {
+  /** The total number of attempts, at least 1. */
+  readonly maxAttempts: number;
   readonly reasons: readonly RunFailureReason[];
 }
 
-/** The default delay before the second attempt, and the maximum delay. */
+export interface FailureCause {
+  readonly reason?: string | undefined;
+  readonly exitCode?: number | undefined;
+}
+
+/** The default delay before the second attempt, and the default for the maximum delay. */
 export const defaultBackoffMs = 1000;
-export const maxBackoffMs = 60_000;
+export const defaultMaxBackoffMs = 60_000;
 
 /** Returns the retry policy with defaults applied. The defaults are one attempt, a 1 s delay and all retryable reasons. */
 export function retryOf(spec: Pick<RunSpec, "retryPolicy">): Retry {
   const policy = spec.retryPolicy;
+  const maxBackoffMs = parseDuration(policy?.maxBackoff);
   return {
     maxAttempts: policy?.maxAttempts ?? 1,
     backoffMs: parseDuration(policy?.backoff) ?? defaultBackoffMs,
     reasons: policy?.retryableReasons ?? [],
+    ...(maxBackoffMs !== undefined && { maxBackoffMs }),
+    ...(policy?.retryableExitCodes && { exitCodes: policy.retryableExitCodes }),
   };
 }
 
 /** Whether the given attempt is retried after it fails for the given reason. */
-export function isRetried(retry: Retry, attempt: number, reason: RunFailureReason): boolean {
-  if (attempt >= retry.maxAttempts || finalRunFailures.has(reason)) return false;
-  const names = [reason, ...(kindOf[reason] ?? [])];
-  return retry.reasons.length === 0 || names.some((name) => retry.reasons.includes(name));
+export function isRetried(retry: Retry, attempt: number, reason: RunFailureReason, exitCode?: number): boolean {
+  return attempt < retry.maxAttempts && !finalRunFailures.has(reason) && selectsFailure(retry, { reason, exitCode });
+}
+
+export function selectsFailure(
+  { reasons = [], exitCodes = [] }: RetryRules,
+  { reason = "", exitCode = 0 }: FailureCause,
+): boolean {
+  if (reasons.length === 0 && exitCodes.length === 0) return true;
+  return exitCodes.includes(exitCode) || reasons.some((each) => each === reason || kindOf[reason]?.includes(each));
 }
 
 /** A policy that lists the general reason also covers the more specific reason. */
-const kindOf: Partial<Record<RunFailureReason, readonly RunFailureReason[]>> = {
+const kindOf: Readonly<Record<string, readonly RunFailureReason[]>> = {
   OutOfMemory: ["ExitNonZero", "AttemptLost"],
   PodOutOfMemory: ["AttemptLost"],
   DiskPressure: ["PodEvicted"],
@@ -94,7 +116,11 @@ export function withExcused(
 ): Retry {
   const lost = [...attempts, { reason }].filter((attempt) => attempt.reason === "PodOutOfMemory").length;
   const isExcused = reason === "PodOutOfMemory" && lost <= maxExcused;
-  return { ...retry, maxAttempts: retry.maxAttempts + Math.min(lost, maxExcused), ...(isExcused && { reasons: [] }) };
+  return {
+    ...retry,
+    maxAttempts: retry.maxAttempts + Math.min(lost, maxExcused),
+    ...(isExcused && { reasons: [], exitCodes: [] }),
+  };
 }
 
 /**
@@ -106,9 +132,9 @@ export function deadlineOf({ spec, status }: Pick<Run, "spec" | "status">): numb
   return timeout === undefined || start === undefined ? undefined : start + timeout;
 }
 
-/** Returns the delay in milliseconds after the given attempt (counted from 1) fails. The delay doubles each time, up to 60 s. */
-export function backoffAfter(retry: Retry, attempt: number): number {
-  return exponentialDelay(attempt, retry.backoffMs, maxBackoffMs);
+/** Returns the delay in milliseconds after the given attempt (counted from 1) fails. The delay doubles each time. */
+export function backoffAfter(retry: RetryRules, attempt: number): number {
+  return exponentialDelay(attempt, retry.backoffMs, retry.maxBackoffMs ?? defaultMaxBackoffMs);
 }
 
 /** An agent is considered lost if it has not ended an attempt this many milliseconds after the deadline. */

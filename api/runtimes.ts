@@ -59,6 +59,11 @@ export function drainTimeoutOf(spec: Pick<RuntimeSpec, "drain">): number {
   return parseDuration(spec.drain?.timeout) ?? defaultDrainMs;
 }
 
+/** Returns how long a rollout or a scale-down waits for the tasks and workspaces of a Pod, in milliseconds. */
+export function waitTimeoutOf(spec: Pick<RuntimeSpec, "drain" | "rollout">): number {
+  return Math.max(parseDuration(spec.rollout?.waitTimeout) ?? 6 * 3_600_000, drainTimeoutOf(spec));
+}
+
 /**
  * Returns the space for stored logs in a Runtime's artifact store, in bytes, or 0 if logs are not stored. The default leaves most
  * of a small claim for artifacts.

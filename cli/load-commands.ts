@@ -23,6 +23,7 @@ const written: Readonly<Record<string, () => Promise<AddCommand>>> = {
   function: async () => (await import("./commands/function.ts")).addFunction,
   batch: async () => (await import("./commands/batch.ts")).addBatch,
   artifact: async () => (await import("./commands/artifact.ts")).addArtifact,
+  persistentworkspace: async () => (await import("./commands/workspace.ts")).addWorkspace,
   console: async () => (await import("./commands/console.ts")).addConsole,
   explain: verb("explain"),
   doctor: async () => (await import("./commands/doctor.ts")).addDoctor,

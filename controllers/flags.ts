@@ -12,6 +12,7 @@ import type { PreviousCluster } from "#stores/port.ts";
 import { previousClustersFlag } from "#stores/previous-clusters.ts";
 import { parseDuration } from "#util/duration.ts";
 import type { ArchiveSettings } from "./archive/controller.ts";
+import type { RetentionSettings } from "./retention/plan.ts";
 import type { ClusterSettings } from "./runtime-pool/index.ts";
 
 export interface ControllerFlags {
@@ -30,6 +31,7 @@ export interface ControllerFlags {
   /** How long a WorkflowAction is kept after it has been processed, in seconds. */
   readonly actionTtlSeconds: number;
   readonly archive?: ArchiveSettings;
+  readonly retention?: RetentionSettings;
   /** The endpoint that receives traces. Absent if tracing is disabled. */
   readonly tracingEndpoint?: string;
 }
@@ -60,6 +62,8 @@ export function parseFlags(
     "action-ttl",
     "archive-retention",
     "archive-cluster-retention",
+    "retention-max-age",
+    "retention-max-objects",
     "tracing-endpoint",
     "deprecated-spec-fields",
   ] as const;
@@ -75,6 +79,7 @@ export function parseFlags(
   };
   return {
     ...((retention || clusterRetention) && { archive }),
+    ...retentionFlags(values["retention-max-age"], values["retention-max-objects"]),
     ...(tracingEndpoint && { tracingEndpoint }),
     component: componentFlags(component, values, env),
     pool: {
@@ -101,6 +106,19 @@ export function parseFlags(
     ]),
     actionTtlSeconds: seconds("action-ttl", values["action-ttl"] ?? "24h"),
   };
+}
+
+function retentionFlags(age: string | undefined, objects: string | undefined): Pick<ControllerFlags, "retention"> {
+  if (!age && !objects) return {};
+  const maxAgeSeconds = age ? seconds("retention-max-age", age) : undefined;
+  if (maxAgeSeconds === 0)
+    throw new UsageError(component, `--retention-max-age=${age} must be positive; omit it for no limit`);
+  if (objects && !/^[1-9]\d*$/.test(objects))
+    throw new UsageError(
+      component,
+      `--retention-max-objects=${objects} must be a positive integer; omit it for no limit`,
+    );
+  return { retention: { maxAgeSeconds, maxObjects: objects ? Number(objects) : undefined } };
 }
 
 function resources(name: string, text: string | undefined): ClusterSettings["agentResources"] {

@@ -7,11 +7,14 @@ import { createBatchController } from "./batch/controller.ts";
 import { createFunctionController } from "./function/index.ts";
 import { type ControllerDeps, createInformers, type Informers, startInformers } from "./informers.ts";
 import { createPersistentWorkspace } from "./persistent-workspace/index.ts";
+import { createRetention } from "./retention/controller.ts";
+import type { RetentionSettings } from "./retention/plan.ts";
 import { createRunRecovery } from "./run-recovery/index.ts";
 import { createRuntimePool, type PoolSettings } from "./runtime-pool/index.ts";
 import { createBatchTtl, createRunTtl, createSnapshotTtl, createWorkflowRunTtl } from "./ttl/index.ts";
 import { type ActionSettings, createWorkflowActionController } from "./workflow-action/index.ts";
 import { createWorkflowRestore } from "./workflow-restore/controller.ts";
+import { createWorkflowResult } from "./workflow-result/controller.ts";
 import { createWorkflowRunController, type WorkflowSettings } from "./workflow-run/index.ts";
 import { createWorkflowSchedule } from "./workflow-schedule/controller.ts";
 import { createWorkflowTemplate } from "./workflow-template/index.ts";
@@ -21,6 +24,8 @@ export interface ControllerSettings {
   readonly workflow: WorkflowSettings;
   readonly actions: ActionSettings;
   readonly archive?: ArchiveSettings | undefined;
+  /** Absent if finished work is kept until it is deleted or its TTL expires. */
+  readonly retention?: RetentionSettings | undefined;
   /** The interval between resyncs, in milliseconds. Defaults to 10 minutes. 0 turns them off. */
   readonly resyncMs?: number;
 }
@@ -68,10 +73,12 @@ export function createControllers(base: ControllerDeps, settings: ControllerSett
     createWorkflowRestore(deps, informers),
     createWorkflowTemplate(deps, informers),
     createWorkflowSchedule(deps, informers),
+    createWorkflowResult(deps, informers),
     createRunTtl(deps, informers),
     createSnapshotTtl(deps, informers),
     createBatchTtl(deps, informers),
     createWorkflowRunTtl(deps, informers, deps.archive && settings.archive?.clusterRetentionSeconds),
+    ...(settings.retention ? [createRetention(deps, informers, settings.retention)] : []),
     ...archiver.controllers,
   ];
   const { resyncMs = 600_000 } = settings;

@@ -9,6 +9,7 @@ import { parseFlags } from "./flags.ts";
 import { createControllers } from "./index.ts";
 import { runMetrics } from "./run-metrics.ts";
 import { createTally } from "./tally.ts";
+import { workflowMetrics } from "./workflow-metrics.ts";
 
 /** `kruntimes controller` reconciles the objects that users create into the Pods that run them. */
 export async function main(args: readonly string[]): Promise<void> {
@@ -35,6 +36,7 @@ export async function main(args: readonly string[]): Promise<void> {
           workflow: { workspaceTtlSeconds: flags.workspaceTtlSeconds, deprecatedFields: flags.deprecatedFields },
           actions: { ttlSeconds: flags.actionTtlSeconds },
           archive: flags.archive,
+          retention: flags.retention,
         },
       );
       for (const { name } of controllers.all) passes.zero({ controller: name });
@@ -48,6 +50,7 @@ export async function main(args: readonly string[]): Promise<void> {
         ...controllerExposition(controllers.all, tally),
         passes,
         ...ofRuns(),
+        ...workflowMetrics(controllers.informers, deps.clock.now()),
         ...controllers.archiver.metrics(),
       ]);
       const { tracingEndpoint } = flags;

@@ -166,10 +166,48 @@ spec:
                             minimum: 1
                             maximum: 100
                           backoff:
-                            description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
+                            description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
                             type: string
                             pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
+                          maxBackoff:
+                            description: Longest delay between two attempts, at most 24h. Defaults to 1m.
+                            type: string
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            maxLength: 32
+                          reasons:
+                            description: Failure reasons to retry. `PodLost` is valid only on a job. Without `reasons` and `exitCodes`, all retryable failures are retried.
+                            type: array
+                            minItems: 1
+                            maxItems: 32
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: string
+                              enum:
+                                - PodLost
+                                - Timeout
+                                - SourceFailed
+                                - StartFailed
+                                - InstallFailed
+                                - ExitNonZero
+                                - OutOfMemory
+                                - PodOutOfMemory
+                                - MemoryLimitExceeded
+                                - DiskLimitExceeded
+                                - ProcessLimitExceeded
+                                - DiskPressure
+                                - AttemptLost
+                                - ArtifactStoreUnavailable
+                          exitCodes:
+                            description: Exit codes to retry. Other failures are retried only if `reasons` lists their reason.
+                            type: array
+                            minItems: 1
+                            maxItems: 32
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: integer
+                              minimum: 1
+                              maximum: 255
                       artifacts:
                         description: Artifacts of earlier jobs to download before the step starts.
                         type: array

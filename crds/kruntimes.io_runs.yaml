@@ -115,6 +115,10 @@ spec:
                   message: isolation cannot be changed; create a new object instead
                   fieldPath: .isolation
                   reason: FieldValueForbidden
+                - rule: "has(self.identity) ? has(oldSelf.identity) && self.identity == oldSelf.identity : !has(oldSelf.identity)"
+                  message: identity cannot be changed; create a new object instead
+                  fieldPath: .identity
+                  reason: FieldValueForbidden
                 - rule: "has(self.priority) ? has(oldSelf.priority) && self.priority == oldSelf.priority : !has(oldSelf.priority)"
                   message: priority cannot be changed; create a new object instead
                   fieldPath: .priority
@@ -1104,6 +1108,16 @@ spec:
                   type: string
                   enum:
                     - Pod
+                identity:
+                  description: Requests a token of the ServiceAccount in the Runtime's `identity`. The token is in the file `$KRUNTIME_IDENTITY_DIR/token`. Use `{}` for the Kubernetes API.
+                  type: object
+                  properties:
+                    audience:
+                      description: One of the Runtime's `identity.audiences`. If not set, the token is for the Kubernetes API, and `KUBECONFIG` is set.
+                      type: string
+                      pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                      minLength: 1
+                      maxLength: 512
                 priority:
                   description: Scheduling priority. Runs with a higher priority are scheduled first. Defaults to 0.
                   type: integer
@@ -1220,12 +1234,17 @@ spec:
                       maximum: 100
                       default: 1
                     backoff:
-                      description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
+                      description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
+                      type: string
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
+                    maxBackoff:
+                      description: Longest delay between two attempts, at most 24h. Defaults to 1m.
                       type: string
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                     retryableReasons:
-                      description: Failure reasons to retry. If empty, all retryable failures are retried.
+                      description: Failure reasons to retry. If empty, and `retryableExitCodes` is not set, all retryable failures are retried.
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
@@ -1248,6 +1267,16 @@ spec:
                           - PodEvicted
                           - NodeLost
                           - ArtifactStoreUnavailable
+                    retryableExitCodes:
+                      description: Exit codes to retry. Other failures are retried only if `retryableReasons` lists their reason.
+                      type: array
+                      minItems: 1
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: integer
+                        minimum: 1
+                        maximum: 255
                 ttlSecondsAfterFinished:
                   description: Number of seconds after the Run finishes before it is deleted. If not set, the Run is kept.
                   type: integer

@@ -88,6 +88,9 @@ spec:
                   message: replicas must not be greater than autoscaling.maxReplicas
                   messageExpression: "'replicas must not be greater than autoscaling.maxReplicas, but replicas is %d and autoscaling.maxReplicas is %d'.format([self.replicas, self.autoscaling.maxReplicas])"
                   fieldPath: .replicas
+                - rule: "!has(self.saveWorkspaces) || !self.saveWorkspaces || has(self.artifactStore)"
+                  message: saveWorkspaces requires an artifact store; set artifactStore, or remove saveWorkspaces
+                  fieldPath: .saveWorkspaces
               required:
                 - template
               properties:
@@ -494,6 +497,29 @@ spec:
                       additionalProperties:
                         type: string
                         maxLength: 2048
+                identity:
+                  description: A ServiceAccount for the Runs and jobs that set `identity`. Everyone who can start work in the namespace can use it. Both the author of the Runtime and the ServiceAccount `runtime-NAME` need permission to create its tokens. A change replaces the Pods.
+                  type: object
+                  required:
+                    - serviceAccountName
+                  properties:
+                    serviceAccountName:
+                      description: Name of a ServiceAccount in the same namespace. It must not belong to kruntimes.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    audiences:
+                      description: Audiences that Runs and jobs can request in addition to the Kubernetes API.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: An audience, such as `vault`.
+                        type: string
+                        pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                        minLength: 1
+                        maxLength: 512
                 secrets:
                   description: Names of the Secrets that Runs may refer to. They are mounted only into the kruntimes agent container.
                   type: array
@@ -543,8 +569,11 @@ spec:
                 defaultProbes:
                   description: If true, the `runtime` container gets a readiness probe and a liveness probe, unless the template defines them. Use this if a policy requires probes. A new Pod can take about a second longer to accept Runs.
                   type: boolean
+                saveWorkspaces:
+                  description: If true, workspaces are saved to the artifact store before their Pod is removed. Jobs then continue on another Pod, and you can restore other workspaces. Requires `artifactStore`.
+                  type: boolean
                 rollout:
-                  description: How Pods are replaced when the template changes.
+                  description: How Pods are removed when the template changes or the pool shrinks.
                   type: object
                   properties:
                     maxUnavailable:
@@ -555,6 +584,11 @@ spec:
                       anyOf:
                         - type: integer
                         - type: string
+                    waitTimeout:
+                      description: How long a rollout or a scale-down waits for the tasks, jobs and unsaved workspaces of a Pod. If `drain.timeout` is longer, it applies instead. Defaults to 6h, and can be at most 168h.
+                      type: string
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
                 disruptionBudget:
                   description: Settings of the PodDisruptionBudget `runtime-NAME`, which blocks the eviction of busy Pods.
                   type: object
@@ -567,7 +601,7 @@ spec:
                   type: object
                   properties:
                     timeout:
-                      description: How long a Pod that is being replaced can continue its work. Defaults to 5m.
+                      description: How long a Pod can continue its work when it is deleted or its node is drained. A rollout also waits this long for sessions and functions. Defaults to 5m.
                       type: string
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32

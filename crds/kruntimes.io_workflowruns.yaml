@@ -219,6 +219,16 @@ spec:
                                 anyOf:
                                   - type: integer
                                   - type: string
+                      identity:
+                        description: Requests a token of the ServiceAccount in the Runtime's `identity`. The token is in the file `$KRUNTIME_IDENTITY_DIR/token`. Use `{}` for the Kubernetes API.
+                        type: object
+                        properties:
+                          audience:
+                            description: One of the Runtime's `identity.audiences`. If not set, the token is for the Kubernetes API, and `KUBECONFIG` is set.
+                            type: string
+                            pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                            minLength: 1
+                            maxLength: 512
                       isolation:
                         description: With `Pod`, the steps run in a dedicated Pod, which is deleted when the job ends. With `None`, they run in a shared Pod. The default is set by the Runtime's `isolatedPods.defaultForJobs`.
                         type: string
@@ -237,10 +247,48 @@ spec:
                             minimum: 1
                             maximum: 100
                           backoff:
-                            description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
+                            description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
                             type: string
                             pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
+                          maxBackoff:
+                            description: Longest delay between two attempts, at most 24h. Defaults to 1m.
+                            type: string
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            maxLength: 32
+                          reasons:
+                            description: Failure reasons to retry. `PodLost` is valid only on a job. Without `reasons` and `exitCodes`, all retryable failures are retried.
+                            type: array
+                            minItems: 1
+                            maxItems: 32
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: string
+                              enum:
+                                - PodLost
+                                - Timeout
+                                - SourceFailed
+                                - StartFailed
+                                - InstallFailed
+                                - ExitNonZero
+                                - OutOfMemory
+                                - PodOutOfMemory
+                                - MemoryLimitExceeded
+                                - DiskLimitExceeded
+                                - ProcessLimitExceeded
+                                - DiskPressure
+                                - AttemptLost
+                                - ArtifactStoreUnavailable
+                          exitCodes:
+                            description: Exit codes to retry. Other failures are retried only if `reasons` lists their reason.
+                            type: array
+                            minItems: 1
+                            maxItems: 32
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: integer
+                              minimum: 1
+                              maximum: 255
                       steps:
                         description: Steps of the job, which run in order.
                         type: array
@@ -288,10 +336,48 @@ spec:
                                   minimum: 1
                                   maximum: 100
                                 backoff:
-                                  description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
+                                  description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
                                   type: string
                                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
+                                maxBackoff:
+                                  description: Longest delay between two attempts, at most 24h. Defaults to 1m.
+                                  type: string
+                                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                  maxLength: 32
+                                reasons:
+                                  description: Failure reasons to retry. `PodLost` is valid only on a job. Without `reasons` and `exitCodes`, all retryable failures are retried.
+                                  type: array
+                                  minItems: 1
+                                  maxItems: 32
+                                  x-kubernetes-list-type: atomic
+                                  items:
+                                    type: string
+                                    enum:
+                                      - PodLost
+                                      - Timeout
+                                      - SourceFailed
+                                      - StartFailed
+                                      - InstallFailed
+                                      - ExitNonZero
+                                      - OutOfMemory
+                                      - PodOutOfMemory
+                                      - MemoryLimitExceeded
+                                      - DiskLimitExceeded
+                                      - ProcessLimitExceeded
+                                      - DiskPressure
+                                      - AttemptLost
+                                      - ArtifactStoreUnavailable
+                                exitCodes:
+                                  description: Exit codes to retry. Other failures are retried only if `reasons` lists their reason.
+                                  type: array
+                                  minItems: 1
+                                  maxItems: 32
+                                  x-kubernetes-list-type: atomic
+                                  items:
+                                    type: integer
+                                    minimum: 1
+                                    maximum: 255
                             artifacts:
                               description: Artifacts of earlier jobs to download before the step starts.
                               type: array
@@ -662,13 +748,18 @@ spec:
                   type: integer
                   minimum: 1
                   maximum: 256
+                scheduledTime:
+                  description: Time for which the run was scheduled, with the UTC offset of its schedule's time zone. Expressions read it as `run.scheduled-time`. It does not delay the run, and cannot be changed.
+                  type: string
+                  format: date-time
+                  maxLength: 35
                 timeout:
-                  description: Maximum duration of the whole run.
+                  description: Maximum duration of the whole run. Defaults to the Workflow's `timeout`.
                   type: string
                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                   maxLength: 32
                 ttlSecondsAfterFinished:
-                  description: Number of seconds after the WorkflowRun finishes before it is deleted. If not set, the WorkflowRun is kept.
+                  description: Number of seconds after the WorkflowRun finishes before it is deleted. Defaults to the Workflow's value. Without either value, only the installation's retention deletes the WorkflowRun.
                   type: integer
                   format: int32
                   minimum: 0
@@ -923,6 +1014,9 @@ spec:
                         description: Gates that were approved or rejected.
                         type: string
                         maxLength: 512
+                      fromFailedStep:
+                        description: True if a Retry continued a job from its failed step.
+                        type: boolean
                       changedInputs:
                         description: True if a Retry changed the value of an input.
                         type: boolean
@@ -961,6 +1055,11 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
+                ttlSecondsAfterFinished:
+                  description: The Workflow's TTL when the run started. `spec.ttlSecondsAfterFinished` takes precedence.
+                  type: integer
+                  format: int32
+                  minimum: 0
                 startTime:
                   description: Time at which the run left the `Pending` phase.
                   type: string
@@ -1091,6 +1190,10 @@ spec:
                             description: Number of the job's first attempt after the Retry.
                             type: integer
                             minimum: 1
+                          workspace:
+                            description: The earlier workspace in which this attempt continues, if the Retry set `fromFailedStep`.
+                            type: string
+                            maxLength: 253
                           batch:
                             description: The earlier Batch that this attempt continues, if the Retry set `failedItems`.
                             type: object
@@ -1115,6 +1218,46 @@ spec:
                         type: integer
                         minimum: 0
                         maximum: 100
+                      savedFiles:
+                        description: Identifies the job's files in the artifact store while the job has no Pod.
+                        type: string
+                        pattern: ^[-.A-Za-z0-9]{1,128}@sha256:[0-9a-f]{64}$
+                        maxLength: 200
+                      moves:
+                        description: The most recent moves of this attempt to another Pod.
+                        type: array
+                        maxItems: 4
+                        x-kubernetes-list-type: atomic
+                        items:
+                          type: object
+                          required:
+                            - reason
+                            - saveTime
+                          properties:
+                            reason:
+                              description: Why the workspace is saved. `Requested` stands for `spec.save`, which is also set after a long wait at a gate. `Rollout` includes scale-downs.
+                              type: string
+                              enum:
+                                - Requested
+                                - NodeDrain
+                                - Rollout
+                                - PodDeletion
+                            saveTime:
+                              description: Time at which the job's files were saved, and the job released its Pod.
+                              type: string
+                              format: date-time
+                            restoreTime:
+                              description: Time at which the job requested a new Pod to restore its files.
+                              type: string
+                              format: date-time
+                            previousImage:
+                              description: Image of the Pod that the job left. It is removed if the job continues with the same image.
+                              type: string
+                              maxLength: 2048
+                      cannotMove:
+                        description: Why the job stays on a Pod that it should leave.
+                        type: string
+                        maxLength: 1024
                       startTime:
                         description: Time at which the job started.
                         type: string

@@ -40,6 +40,14 @@ spec:
           type: string
           jsonPath: .status.nextScheduleTime
           description: Next scheduled time.
+        - name: Last result
+          type: string
+          jsonPath: .status.lastRun.result
+          description: Result of the run that finished most recently.
+        - name: Last success
+          type: date
+          jsonPath: .status.lastSuccessTime
+          description: Time since a run last succeeded.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -218,6 +226,16 @@ spec:
                                 anyOf:
                                   - type: integer
                                   - type: string
+                      identity:
+                        description: Requests a token of the ServiceAccount in the Runtime's `identity`. The token is in the file `$KRUNTIME_IDENTITY_DIR/token`. Use `{}` for the Kubernetes API.
+                        type: object
+                        properties:
+                          audience:
+                            description: One of the Runtime's `identity.audiences`. If not set, the token is for the Kubernetes API, and `KUBECONFIG` is set.
+                            type: string
+                            pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                            minLength: 1
+                            maxLength: 512
                       isolation:
                         description: With `Pod`, the steps run in a dedicated Pod, which is deleted when the job ends. With `None`, they run in a shared Pod. The default is set by the Runtime's `isolatedPods.defaultForJobs`.
                         type: string
@@ -236,10 +254,48 @@ spec:
                             minimum: 1
                             maximum: 100
                           backoff:
-                            description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
+                            description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
                             type: string
                             pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
+                          maxBackoff:
+                            description: Longest delay between two attempts, at most 24h. Defaults to 1m.
+                            type: string
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            maxLength: 32
+                          reasons:
+                            description: Failure reasons to retry. `PodLost` is valid only on a job. Without `reasons` and `exitCodes`, all retryable failures are retried.
+                            type: array
+                            minItems: 1
+                            maxItems: 32
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: string
+                              enum:
+                                - PodLost
+                                - Timeout
+                                - SourceFailed
+                                - StartFailed
+                                - InstallFailed
+                                - ExitNonZero
+                                - OutOfMemory
+                                - PodOutOfMemory
+                                - MemoryLimitExceeded
+                                - DiskLimitExceeded
+                                - ProcessLimitExceeded
+                                - DiskPressure
+                                - AttemptLost
+                                - ArtifactStoreUnavailable
+                          exitCodes:
+                            description: Exit codes to retry. Other failures are retried only if `reasons` lists their reason.
+                            type: array
+                            minItems: 1
+                            maxItems: 32
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: integer
+                              minimum: 1
+                              maximum: 255
                       steps:
                         description: Steps of the job, which run in order.
                         type: array
@@ -290,10 +346,48 @@ spec:
                                   minimum: 1
                                   maximum: 100
                                 backoff:
-                                  description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
+                                  description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
                                   type: string
                                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
+                                maxBackoff:
+                                  description: Longest delay between two attempts, at most 24h. Defaults to 1m.
+                                  type: string
+                                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                  maxLength: 32
+                                reasons:
+                                  description: Failure reasons to retry. `PodLost` is valid only on a job. Without `reasons` and `exitCodes`, all retryable failures are retried.
+                                  type: array
+                                  minItems: 1
+                                  maxItems: 32
+                                  x-kubernetes-list-type: atomic
+                                  items:
+                                    type: string
+                                    enum:
+                                      - PodLost
+                                      - Timeout
+                                      - SourceFailed
+                                      - StartFailed
+                                      - InstallFailed
+                                      - ExitNonZero
+                                      - OutOfMemory
+                                      - PodOutOfMemory
+                                      - MemoryLimitExceeded
+                                      - DiskLimitExceeded
+                                      - ProcessLimitExceeded
+                                      - DiskPressure
+                                      - AttemptLost
+                                      - ArtifactStoreUnavailable
+                                exitCodes:
+                                  description: Exit codes to retry. Other failures are retried only if `reasons` lists their reason.
+                                  type: array
+                                  minItems: 1
+                                  maxItems: 32
+                                  x-kubernetes-list-type: atomic
+                                  items:
+                                    type: integer
+                                    minimum: 1
+                                    maximum: 255
                             artifacts:
                               description: Artifacts of earlier jobs to download before the step starts.
                               type: array
@@ -537,7 +631,7 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                 "on":
-                  description: Triggers of the Workflow. kruntimes reads `schedule`, and the inputs of `workflow_dispatch` and `workflow_call`.
+                  description: Triggers of the Workflow. kruntimes reads `schedule`, `webhook`, and the inputs of `workflow_dispatch` and `workflow_call`.
                   x-kubernetes-preserve-unknown-fields: true
                 "true":
                   description: Alias for `on`. YAML 1.1 parsers, including kubectl, read an unquoted `on` key as `true`.
@@ -559,6 +653,16 @@ spec:
                 concurrency:
                   description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress, queue}`.
                   x-kubernetes-preserve-unknown-fields: true
+                timeout:
+                  description: Maximum duration of each run, unless the WorkflowRun sets `spec.timeout`.
+                  type: string
+                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                  maxLength: 32
+                ttlSecondsAfterFinished:
+                  description: Number of seconds after a run finishes before it is deleted, unless the WorkflowRun sets `spec.ttlSecondsAfterFinished`. A run that another run has called is deleted with its caller instead.
+                  type: integer
+                  format: int32
+                  minimum: 0
                 defaults:
                   description: Default settings, which individual steps can override.
                   type: object
@@ -730,6 +834,38 @@ spec:
                   description: Number of jobs.
                   type: integer
                   minimum: 0
+                lastRun:
+                  description: The top-level run that finished most recently. It is updated at most every 10 seconds.
+                  type: object
+                  required:
+                    - name
+                    - result
+                    - completionTime
+                  properties:
+                    name:
+                      description: Name of the WorkflowRun, which may have been deleted.
+                      type: string
+                      maxLength: 253
+                    result:
+                      description: How the run ended.
+                      type: string
+                      enum:
+                        - Succeeded
+                        - Failed
+                        - TimedOut
+                        - Stopped
+                    completionTime:
+                      description: Time at which the run finished.
+                      type: string
+                      format: date-time
+                lastSuccessTime:
+                  description: Most recent time at which a top-level run succeeded.
+                  type: string
+                  format: date-time
+                lastFailureTime:
+                  description: Most recent time at which a top-level run failed, timed out or was replaced by its schedule.
+                  type: string
+                  format: date-time
                 lastScheduleTime:
                   description: Most recent time in `on.schedule` for which a run was started.
                   type: string

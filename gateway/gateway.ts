@@ -19,6 +19,7 @@ import { addSessionRoutes } from "./sessions/routes.ts";
 import { Callers, type ConnectAs } from "./tasks/callers.ts";
 import { addTaskRoutes } from "./tasks/routes.ts";
 import { addUploadRoutes } from "./uploads/routes.ts";
+import { addWebhookRoute } from "./webhooks/routes.ts";
 
 export interface GatewayOptions extends KubeDeps {
   readonly authenticate: Authenticate;
@@ -65,6 +66,7 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
       addFunctionManagementRoutes(gateway, { callers, clock, random, ending: ending.signal });
       addPortRoutes(gateway, { access, client, clock, portSite: options.portSite, sessionsRequireCreate });
       addResourceRoutes(gateway, { callers, clock, ending: ending.signal });
+      addWebhookRoute(gateway, { callers, clock });
       addUploadRoutes(gateway, { callers, clock });
       addTaskRoutes(gateway, { callers, clock, random, ending: ending.signal });
     },

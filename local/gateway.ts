@@ -6,10 +6,11 @@ import type { UserInfo } from "#apiserver/index.ts";
 import type { SandboxSettings } from "#gateway/e2b/sandbox.ts";
 import { serveE2b } from "#gateway/e2b/server.ts";
 import { type GatewayOptions, startGateway } from "#gateway/gateway.ts";
-import { configMaps } from "#kube/builtin.ts";
+import { serveReceiver } from "#gateway/webhooks/receiver.ts";
+import { configMaps, secrets } from "#kube/builtin.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import type { KubeDeps } from "#kube/resource.ts";
+import type { Client, KubeDeps } from "#kube/resource.ts";
 import type { FunctionRouter } from "#serving/functions/router.ts";
 import { tokenUser } from "./identities.ts";
 import type { Credentials } from "./state/credentials.ts";
@@ -61,16 +62,28 @@ export async function startLocalGateway(
     serveE2b({ ...common, port, key, base, settings: e2bSettings }),
   );
   started.defer(() => e2b.close());
+  const receiver = await startWhereItWas(known?.data?.["receiver.url"], (port) =>
+    serveReceiver({ ...deps, secretOf: (...names) => webhookSecret(client, ...names) }, { port, host: common.host }),
+  );
+  started.defer(() => receiver.close());
   const data = {
     url: `https://127.0.0.1:${server.port}`,
     "ca.crt": credentials.cert,
+    "receiver.url": `http://127.0.0.1:${receiver.port}`,
     "e2b.url": `http://127.0.0.1:${e2b.port}`,
     "e2b.domain": base(e2b.port).host,
   };
   if (known === undefined) await client.of(configMaps).create({ metadata: { ...gatewayAddress }, data });
   else await client.of(configMaps).update({ ...known, data });
   const servers = started.move();
-  return { ports: [server.port, e2b.port], close: () => servers.disposeAsync() };
+  return { ports: [server.port, e2b.port, receiver.port], close: () => servers.disposeAsync() };
+}
+
+/** A local cluster has no Helm values, so its receiver starts the Workflows that have a key in this Secret. */
+async function webhookSecret(client: Client, namespace: string, workflow: string): Promise<string | undefined> {
+  const secret = await orNothing(client.of(secrets).get({ namespace, name: "webhook-secrets" }));
+  const value = secret?.data?.[workflow];
+  return typeof value === "string" ? Buffer.from(value, "base64").toString() : undefined;
 }
 
 /** Starts on the previous port if it is free, so that clients keep working after a restart. */

@@ -201,7 +201,7 @@ export interface ExecutorHealth {
  * methods are idempotent, so retry the call.
  */
 export interface ExecutorClient {
-  health(signal?: AbortSignal): Promise<ExecutorHealth>;
+  health(signal?: AbortSignal, options?: HealthOptions): Promise<ExecutorHealth>;
 
   /**
    * Starts the process and returns without waiting for it to exit. Repeating the call starts nothing. `alreadyRunning` is true
@@ -362,4 +362,9 @@ export class StillRunningError extends Error {
  */
 export class ExecutorUnavailableError extends Error {
   override readonly name = "ExecutorUnavailableError";
+}
+
+export interface HealthOptions {
+  /** Omits the `backgroundOwners` that have no running process now. This costs a scan of all processes. */
+  readonly liveOwnersOnly: boolean;
 }

@@ -9,6 +9,9 @@ Usage: $0 REGISTRY [OPTION...]
 Installs the kruntimes platform, Runtimes for Bash, Python and Node.js, and an artifact store with Helm, and checks them with a
 workflow. If the releases exist, this command upgrades them and keeps their values.
 
+A first installation deletes finished runs after 30 days, or when their namespace has 20000 newer objects. To change these limits,
+set retention.maxAge and retention.maxObjects with --platform-values.
+
 REGISTRY is the registry that you passed to push-images.sh, or "localhost" for the images of load-images.sh.
 
 To add the Runtime ubuntu-latest for GitHub workflows, pass --runtimes-values charts/kruntimes-runtimes/values-ci.yaml.
@@ -64,7 +67,7 @@ runtimes+=(--set-string "imageRegistry=$registry,imageTag=$tag")
 if [ -n "$arch" ]; then
   selector="nodeSelector.kubernetes\\.io/arch=$arch"
   runtimes+=(--set "$selector")
-  for component in scheduler controller webhook runExtensionAPI console gateway; do platform+=(--set "$component.$selector"); done
+  for component in scheduler controller webhook runExtensionAPI console gateway receiver; do platform+=(--set "$component.$selector"); done
 fi
 
 # Without this check, the store's volume would stay pending until the timeout.
@@ -113,6 +116,15 @@ if [ -z "$existing" ]; then
   check_storage
 fi
 
+# An uninstalled release leaves its CRDs and runs behind. A new retention must not delete those runs either.
+existing_platform=$(helm list --namespace "$platform_namespace" --deployed --failed --pending --short --filter "^$platform_release\$")
+existing_runs=$(kubectl get customresourcedefinitions runs.kruntimes.io --ignore-not-found --output name)
+if [ -n "$existing_runs" ] && [ -z "$existing_platform" ]; then
+  existing_runs=$(kubectl get runs.kruntimes.io,workflowruns.kruntimes.io --all-namespaces --output name)
+  existing_runs+=$(kubectl get batches.kruntimes.io --all-namespaces --output name 2>/dev/null || true)
+fi
+[ -n "$existing_platform$existing_runs" ] || platform=(--values "$root/charts/kruntimes/values-recommended.yaml" "${platform[@]}")
+
 step "Installing the platform in namespace $platform_namespace (context $context, image $registry/kruntimes:$tag)"
 install_release "$platform_namespace" "$platform_release" "${platform[@]}"
 # Helm does not wait for APIServices.
@@ -136,6 +148,14 @@ if [[ $(helm get hooks runtimes --namespace "$namespace") = *"name: runtimes-tes
     --selector app.kubernetes.io/instance=runtimes,app.kubernetes.io/name=test >/dev/null
 else
   step "Skipping the test workflow, because the value test.runtime does not name an enabled Runtime"
+fi
+
+retention=$(helm get manifest "$platform_release" --namespace "$platform_namespace" |
+  sed -n 's/.*--retention-max-age=\([0-9hms]*\).*/retention.maxAge=\1/p; s/.*--retention-max-objects=\([0-9]*\).*/retention.maxObjects=\1/p' | xargs)
+if [ -n "$retention" ]; then
+  step "Finished runs are deleted automatically ($retention). To change the limits, use --platform-values."
+else
+  step "Finished runs are kept until you delete them. To limit them, set retention.maxAge and retention.maxObjects with --platform-values."
 fi
 
 step "kruntimes is ready in namespace $namespace"

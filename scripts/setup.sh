@@ -36,6 +36,7 @@ extended docker-registry has docker-registry
 extended fish has fish
 extended ipset has ipset
 extended prometheus has prometheus
+extended prometheus-alertmanager has prometheus-alertmanager
 extended zsh has zsh'
 
 has() { command -v "$1" >/dev/null; }

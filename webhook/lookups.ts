@@ -40,6 +40,8 @@ export interface Lookups {
   workspace(namespace: string, name: string): Promise<PersistentWorkspace | undefined>;
   sessionSnapshot(namespace: string, name: string): Promise<SessionSnapshot | undefined>;
   workflowRun(namespace: string, name: string): Promise<WorkflowRun | undefined>;
+  /** Like `workflowRun`, but also loads the jobs of a large run. */
+  workflowRunWithJobs(namespace: string, name: string): Promise<WorkflowRun | undefined>;
   workflow(namespace: string, name: string): Promise<Workflow | undefined>;
   action(namespace: string, name: string): Promise<Action | undefined>;
   /** Lists some of the Workflows in a namespace. `token` is the `metadata.continue` of the previous page. */
@@ -118,6 +120,7 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     workspace: read(persistentWorkspaces),
     sessionSnapshot: read(sessionSnapshots),
     workflowRun: read(workflowRuns),
+    workflowRunWithJobs: (namespace, name) => orNothing(client().of(workflowRuns).get({ namespace, name })),
     workflow: read(workflows),
     action: read(actions),
     workflowPage: (namespace, token) =>

@@ -7,6 +7,7 @@ import { checkDedicatedWorkspace } from "./dedicated-workspace.ts";
 import { checkFunction, checkNameClash, checkReplicaOwner } from "./function.ts";
 import { checkRestored } from "./restored.ts";
 import { checkRuntime } from "./run-runtime.ts";
+import { checkRestore, checkSave } from "./saved-workspace.ts";
 import { checkSnapshot } from "./session-snapshot.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 import { checkWorkflowAction } from "./workflow-action.ts";
@@ -19,7 +20,8 @@ const checks: Partial<Record<Kind, Check<never>>> = {
   Run: onCreate(checkWorkspace, checkSnapshot, checkRuntime, checkNameClash),
   Function: checkFunction,
   Batch: onCreate(checkBatch),
-  PersistentWorkspace: onCreate(checkDedicatedWorkspace),
+  PersistentWorkspace: (request: Review<never>, deps) =>
+    (request.operation === "UPDATE" ? checkSave : onCreate(checkDedicatedWorkspace, checkRestore))(request, deps),
   Workflow: checkWorkflow,
   Action: checkAction,
   WorkflowRun: onCreate(checkWorkflowRun),

@@ -1,7 +1,8 @@
 import type { FieldError } from "#api/field-error.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
-import { isListed, listedIn, referencesOf } from "#api/references.ts";
+import { identityErrors } from "#api/program-identity.ts";
+import { isListed, listedIn, referencesOf, requiredKeys } from "#api/references.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { unreadable } from "#workflows/artifacts.ts";
 import type { Check } from "./check.ts";
@@ -14,11 +15,12 @@ import { verdictOf } from "./verdict.ts";
  */
 export async function runtimeErrors(run: Run, namespace: string, lookups: Lookups): Promise<FieldError[]> {
   const { artifactInputs = [] } = run.spec;
-  const asks = referencesOf(run).length > 0 || artifactInputs.length > 0 || pauseFieldOf(run.spec) !== undefined;
+  const asks = requiredKeys(run).length > 0 || artifactInputs.length > 0 || pauseFieldOf(run.spec) !== undefined;
   const runtime = asks ? await lookups.runtime(namespace, run.spec.runtime) : undefined;
   if (runtime === undefined) return [];
   return [
     ...referenceErrors(run, runtime.spec),
+    ...identityErrors(run.spec.identity, run.spec.runtime, runtime.spec.identity),
     ...artifactErrors(run, runtime.spec),
     ...pauseErrors(run, runtime.spec),
   ];

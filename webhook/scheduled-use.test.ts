@@ -15,6 +15,7 @@ const stored = [
   workflow("inner", using("deploy")),
   workflow("middle", { uses: "inner" }),
   workflow("nightly", { uses: "middle" }, { schedule: [{ cron: "0 0 * * *", suspend: true }] }),
+  workflow("hook", { uses: "hooked" }, { webhook: {} }),
   workflow("cycle", { uses: "cycle" }, { schedule: [{ cron: "0 0 * * *" }] }),
 ];
 const unavailable = () => Promise.reject(new Error("unavailable"));
@@ -28,6 +29,7 @@ const workflowPage: Lookups["workflowPage"] = async (_, token = "0") => {
 test.each<[string, "Action" | "Workflow", string, Partial<Lookups>, string]>([
   ["an Action that a schedule uses indirectly", "Action", "deploy", {}, "forbidden"],
   ["a Workflow that a schedule calls", "Workflow", "inner", {}, "forbidden"],
+  ["a Workflow that a webhook calls", "Workflow", "hooked", {}, "forbidden"],
   ["an Action that no schedule uses", "Action", "lint", {}, "admitted"],
   ["an Action with the name of a called Workflow", "Action", "inner", {}, "admitted"],
   ["a Workflow without its schedule", "Workflow", "nightly", {}, "admitted"],
@@ -47,4 +49,14 @@ test.each<[string, "Action" | "Workflow", string, Partial<Lookups>, string]>([
   expect((await review({ ...request, operation: "UPDATE", oldObject: build("old") }, deps)).kind).toBe(verdict);
   // Deleting a template and creating it again has the same effect.
   expect((await review({ ...request, operation: "CREATE" }, deps)).kind).toBe(verdict);
+});
+
+test("adding a webhook requires permission to create WorkflowRuns", async () => {
+  const deps = { controller, lookups: lookups({ mayStart: async () => ({ allowed: false, why: "" }) }) };
+  const object = workflow("new", { uses: "inner" }, { webhook: null });
+  const request = { operation: "CREATE", kind: "Workflow", namespace: "n", requester: { username: "author" } } as const;
+  expect(await review({ ...request, object }, deps)).toMatchObject({
+    kind: "forbidden",
+    message: expect.stringContaining("spec.on.webhook requires permission"),
+  });
 });

@@ -5,7 +5,7 @@ import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import { jsonEqual } from "#util/json.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
 import { importedFrom } from "#workflows/dialects.ts";
-import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { automaticTrigger } from "#workflows/plain/triggers.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
 import { type Check, checkCreatePermission, type Review } from "./check.ts";
 import { usageWarnings } from "./live-templates.ts";
@@ -17,9 +17,10 @@ export const checkWorkflow: Check<Workflow> = async (request, { lookups }) => {
   if (jsonEqual(request.oldObject?.spec, spec)) return admitted;
   const errors = await newErrors(request, (workflow) => lookups.inSlices(findingErrors(workflow.spec)));
   if (errors.length > 0) return verdictOf(errors);
-  if (plainTriggers(spec).schedule.length > 0) {
-    const verdict = await checkCreatePermission("spec.on.schedule", "workflowruns", request, lookups);
-    if (verdict.kind === "forbidden") return { ...verdict, message: `${verdict.message}, or remove the schedule` };
+  const trigger = automaticTrigger(spec);
+  if (trigger !== undefined) {
+    const verdict = await checkCreatePermission(`spec.on.${trigger}`, "workflowruns", request, lookups);
+    if (verdict.kind === "forbidden") return { ...verdict, message: `${verdict.message}, or remove the ${trigger}` };
     if (verdict.kind !== "admitted") return verdict;
   } else {
     const verdict = await checkScheduledUse(request, lookups);

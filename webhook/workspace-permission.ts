@@ -111,7 +111,7 @@ function runtimeMismatch({ metadata, spec }: PersistentWorkspace, run: Run): Ver
   return wrong(message, "Use the Runtime of the workspace, or another workspace.");
 }
 
-function denied({ username }: Requester, namespace: string, name: string, why: string): Verdict {
+export function denied({ username }: Requester, namespace: string, name: string, why: string): Verdict {
   const { verb, resource, subresource } = useOfWorkspace;
   const permission = `the verb "${verb}" on ${resource}/${subresource}`;
   const message = `user "${username}" may not use PersistentWorkspace ${name} in namespace ${namespace}; this requires ${permission}`;
@@ -122,7 +122,7 @@ function denied({ username }: Requester, namespace: string, name: string, why: s
   };
 }
 
-const undecided = (why: string): Verdict => ({
+export const undecided = (why: string): Verdict => ({
   kind: "undecided",
   message: `could not check permission to use the workspace: ${why}`,
 });

@@ -10,7 +10,7 @@ import { childMeta, shareAnnotations } from "./child-meta.ts";
 import { type Env, scriptVariables } from "./env.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { formatErrors } from "./field-error.ts";
-import { type Shell, type StepPlan, scriptOf } from "./plan.ts";
+import { type RetryPlan, type Shell, type StepPlan, scriptOf } from "./plan.ts";
 import { compileScript } from "./script/compile-script.ts";
 import { type Language, languageOf } from "./script/language.ts";
 
@@ -20,6 +20,7 @@ export interface ChildRunInput {
   readonly job: string;
   readonly runtime: string;
   readonly resources?: RunSpec["resources"] | undefined;
+  readonly identity?: RunSpec["identity"] | undefined;
   readonly step: StepPlan;
   /** For a step of an Action, the name of the step that uses the Action. */
   readonly parent?: string | undefined;
@@ -97,12 +98,27 @@ export function stepRun(input: Omit<ChildRunInput, "language" | "values" | "env"
       runtime,
       ...spec,
       ...(input.resources && { resources: input.resources }),
+      ...(input.identity && { identity: input.identity }),
       workspace: { name: input.workspace, kind: "PersistentWorkspace", apiGroup: apiVersion },
       ...(step.timeout === undefined ? {} : { timeout: step.timeout }),
-      ...(step.retry === undefined
-        ? {}
-        : { retryPolicy: { maxAttempts: step.retry.attempts, backoff: formatDuration(step.retry.backoffMs) } }),
+      ...(step.retry && { retryPolicy: retryPolicyOf(step.retry) }),
     },
+  };
+}
+
+function retryPolicyOf({
+  attempts,
+  backoffMs,
+  maxBackoffMs,
+  reasons,
+  exitCodes,
+}: RetryPlan): NonNullable<RunSpec["retryPolicy"]> {
+  return {
+    maxAttempts: attempts,
+    backoff: formatDuration(backoffMs),
+    ...(maxBackoffMs !== undefined && { maxBackoff: formatDuration(maxBackoffMs) }),
+    ...(reasons && { retryableReasons: [...reasons] }),
+    ...(exitCodes && { retryableExitCodes: [...exitCodes] }),
   };
 }
 

@@ -27,6 +27,7 @@ export interface ChildWorkflowRunInput {
  */
 export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun> {
   const { owner, job, jobAttempt, workflow, inputs, caller } = input;
+  const { scheduledTime } = owner.spec;
   return {
     apiVersion,
     kind: workflowRuns.kind,
@@ -38,6 +39,7 @@ export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun>
       workflowRef: { name: workflow },
       ...(Object.keys(inputs).length === 0 ? {} : { inputs: { ...inputs } }),
       ...(caller !== undefined && { caller }),
+      ...(scheduledTime !== undefined && { scheduledTime }),
     },
   };
 }

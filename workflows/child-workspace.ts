@@ -1,5 +1,5 @@
 import type { PersistentWorkspace, WorkspacePod } from "#api/kinds/persistent-workspace.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiVersion, workspaceFinalizer } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { jobWorkspaceName } from "#api/names.ts";
@@ -11,10 +11,14 @@ export interface ChildWorkspaceInput {
   readonly job: { readonly id: string; readonly runsOn: string };
   /** Set if the job needs a dedicated Pod. It is empty if that Pod has no containers of the job. */
   readonly pod?: WorkspacePod | undefined;
+  /** The saved files of a job that is moving. */
+  readonly archive?: string | undefined;
   /** The job's attempt, starting at 1. */
   readonly jobAttempt: number;
   /** The number of names already tried that belonged to other objects. */
   readonly collision?: number;
+  /** The Retry that reopened the job, which can pass on the workspace of an earlier attempt. */
+  readonly opened?: JobStatus["opened"];
 }
 
 /**
@@ -23,19 +27,21 @@ export interface ChildWorkspaceInput {
  * queue never loses files.
  */
 export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorkspace> {
-  const { owner, job, jobAttempt, pod } = input;
+  const { owner, job, jobAttempt, pod, archive } = input;
+  const name = childWorkspaceName(input);
   const belonging = { owner, job: job.id, jobAttempt, runtime: job.runsOn };
   return {
     apiVersion,
     kind: persistentWorkspaces.kind,
     metadata: {
-      ...childMeta(childWorkspaceName(input), "workflow-workspace", belonging),
+      ...childMeta(name, "workflow-workspace", belonging),
       finalizers: [workspaceFinalizer],
     },
     spec: {
       runtime: job.runsOn,
       mode: pod === undefined ? "RuntimePodLocal" : "DedicatedPod",
       ...((pod?.image ?? pod?.services) && { pod }),
+      ...(archive !== undefined && { restoreFrom: { name, archive } }),
       cleanupPolicy: "DeleteAfterTTL",
     },
   };
@@ -47,7 +53,9 @@ export function childWorkspaceName({
   job,
   jobAttempt,
   collision = 0,
+  opened,
 }: Omit<ChildWorkspaceInput, "job"> & { readonly job: { readonly id: string } }): string {
+  if (opened?.workspace !== undefined && opened.attempt === jobAttempt && collision === 0) return opened.workspace;
   return jobWorkspaceName({
     workflowRun: owner.metadata.name,
     workflowRunUID: owner.metadata.uid,
@@ -55,4 +63,17 @@ export function childWorkspaceName({
     jobAttempt,
     collision,
   });
+}
+
+/** Returns why the workspace of a finished job cannot run more commands, or undefined if it can. */
+export function whyNotReusable(workspace: PersistentWorkspace | undefined): string | undefined {
+  if (
+    workspace === undefined ||
+    workspace.metadata.deletionTimestamp !== undefined ||
+    workspace.status?.phase === "Released"
+  )
+    return "its workspace no longer exists";
+  if (workspace.spec.mode === "DedicatedPod") return "its workspace is deleted with its dedicated Pod";
+  if (workspace.status?.phase === "Lost") return "its Pod was lost, along with its files";
+  return workspace.status?.phase === "Bound" ? undefined : "its workspace is not bound to a Pod";
 }

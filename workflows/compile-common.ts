@@ -1,6 +1,7 @@
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
-import { defaultBackoffMs, maxBackoffMs } from "#api/runs.ts";
-import { checkDuration } from "#api/validation/duration.ts";
+import { podLossReasons } from "#api/reasons.ts";
+import { defaultBackoffMs } from "#api/runs.ts";
+import { checkBackoff, checkDuration } from "#api/validation/duration.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { parseDuration } from "#util/duration.ts";
 import { type Condition, type ConditionResult, compileCondition } from "./expressions/compile.ts";
@@ -18,7 +19,7 @@ export interface CommonPlan {
   readonly retry?: RetryPlan;
 }
 
-type CommonSpec = Pick<StepSpec & JobSpec, "if" | "timeout" | "continue-on-error" | "retry">;
+type CommonSpec = Pick<StepSpec & JobSpec, "if" | "timeout" | "continue-on-error" | "retry"> & Pick<JobSpec, "batch">;
 
 /** The scopes of `if`, and of `continue-on-error`. */
 export interface CommonScopes {
@@ -28,6 +29,7 @@ export interface CommonScopes {
 
 /** Compiles what jobs and steps have in common. */
 export function compileCommon(
+  owner: "job" | "step",
   spec: CommonSpec,
   scopes: CommonScopes,
   path: string,
@@ -37,21 +39,52 @@ export function compileCommon(
   if (condition === undefined && timeout === undefined && retry === undefined && flag === undefined) return nothing;
   const errors: FieldError[] = [
     ...checkDuration(under(path, "timeout"), timeout),
-    ...checkDuration(under(path, "retry", "backoff"), retry?.backoff, { minMs: 0, maxMs: maxBackoffMs }),
+    ...checkBackoff(under(path, "retry"), retry),
+    ...checkRetrySelection(spec, owner, under(path, "retry")),
   ];
   const compiledIf = condition === undefined ? undefined : compileIf(condition, scopes.condition, under(path, "if"));
   if (compiledIf?.ok === false) errors.push(...compiledIf.errors);
   const compiledFlag = compileFlag(flag, scopes, under(path, "continue-on-error"));
   errors.push(...compiledFlag.errors);
   const timeoutMs = parseDuration(timeout);
-  const backoffMs = parseDuration(retry?.backoff) ?? defaultBackoffMs;
   const common = {
     ...(compiledIf?.ok === true ? { if: compiledIf.condition } : {}),
     ...(timeout === undefined || timeoutMs === undefined ? {} : { timeout, timeoutMs }),
     continueOnError: compiledFlag.flag,
-    ...(retry === undefined ? {} : { retry: { attempts: retry.attempts, backoffMs } }),
+    ...(retry === undefined ? {} : { retry: compileRetry(retry) }),
   };
   return { common, errors };
+}
+
+function compileRetry({
+  attempts,
+  backoff,
+  maxBackoff,
+  reasons,
+  exitCodes,
+}: NonNullable<CommonSpec["retry"]>): RetryPlan {
+  const maxBackoffMs = parseDuration(maxBackoff);
+  return {
+    attempts,
+    backoffMs: parseDuration(backoff) ?? Math.min(defaultBackoffMs, maxBackoffMs ?? defaultBackoffMs),
+    ...(maxBackoffMs !== undefined && { maxBackoffMs }),
+    ...(reasons && {
+      reasons: [...new Set(reasons)].flatMap((reason) => (reason === "PodLost" ? podLossReasons : reason)),
+    }),
+    ...(exitCodes && { exitCodes }),
+  };
+}
+
+/** Rejects the selections that could never cause a retry. */
+function checkRetrySelection({ retry, batch }: CommonSpec, owner: "job" | "step", path: string): FieldError[] {
+  if (batch !== undefined && (retry?.reasons ?? retry?.exitCodes) !== undefined) {
+    const advice =
+      "Use batch.backoffLimitPerIndex to retry failed items. The items of a lost Pod run again automatically.";
+    return [invalid(path, "a job with batch cannot select reasons or exit codes", advice)];
+  }
+  if (owner === "job" || !retry?.reasons?.includes("PodLost")) return [];
+  const message = "a step cannot be retried after PodLost, because the job's files are lost with the Pod";
+  return [invalid(under(path, "reasons"), message, "List PodLost in the retry of the job instead.")];
 }
 
 /** Most jobs and steps set none of these fields. */

@@ -35,7 +35,12 @@ export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work
   const strategy = job.strategy && compileStrategy(id, job.strategy, before.strategy, under(path, "strategy"));
   const scopes = strategy === undefined ? before : jobScopes({ ...options, matrix: { keys: strategy.keys } });
 
-  const { common, errors: commonErrors } = compileCommon(job, { condition: scopes.condition, rest: scopes.head }, path);
+  const { common, errors: commonErrors } = compileCommon(
+    "job",
+    job,
+    { condition: scopes.condition, rest: scopes.head },
+    path,
+  );
   const { env, errors: envErrors } = compileEnv(job.env, () => scopes.head, under(path, "env"));
   const { work, errors: workErrors } = yield* compileJobWork(job, { id, path, scopes, workflow });
   const { texts: outputs, errors: outputErrors } = compileTexts(job.outputs, scopes.outputs, under(path, "outputs"));

@@ -45,7 +45,7 @@ export function* compileSteps(
   for (const [index, spec] of specs.entries()) {
     const at = under(context.path, ...spec.origin);
     const scopes = context.scopes(index, Object.keys(spec.env ?? {}));
-    const { common, errors: problems } = compileCommon(spec, scopes, at);
+    const { common, errors: problems } = compileCommon("step", spec, scopes, at);
     errors.push(...problems);
     const { env, errors: envErrors } = compileEnv(spec.env, () => scopes.env, under(at, "env"));
     errors.push(...envErrors);

@@ -1,5 +1,6 @@
 import { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { boundOf } from "#api/schema.ts";
+import { checkDuration } from "#api/validation/duration.ts";
 import { invalid, tooLong } from "#api/validation/rule.ts";
 import { finish, type Work } from "#util/work.ts";
 import { compileConcurrency } from "./compile-concurrency.ts";
@@ -18,9 +19,10 @@ import { plainJobs } from "./plain/jobs.ts";
 import { plainTriggers } from "./plain/triggers.ts";
 import { type Compiled, gateOf, type JobPlan, type StepPlan, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
 import { withStepLimit } from "./run-size.ts";
-import { scheduleErrors } from "./schedule.ts";
+import { scheduleErrors } from "./scheduled-run.ts";
 import { stepKind } from "./steps/kinds.ts";
 import type { Uses } from "./uses.ts";
+import { compileWebhook } from "./webhook-trigger.ts";
 
 export { compileAction, compilingAction } from "./compile-action.ts";
 export type { Compiled, JobPlan, Where, WorkflowPlan } from "./plan.ts";
@@ -57,7 +59,16 @@ export function* findingErrors(spec: Spec, where: Where = { path: "spec" }): Wor
   return compiled.ok ? [] : compiled.errors;
 }
 
+/** Adds the settings that are the same in all dialects. */
 function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowPlan>> {
+  const { timeout, ttlSecondsAfterFinished } = spec;
+  const compiled = yield* compileGraph(spec, where, uses);
+  const errors = [...checkDuration(under(where.path, "timeout"), timeout), ...(compiled.ok ? [] : compiled.errors)];
+  if (!compiled.ok || errors.length > 0) return { ok: false, errors };
+  return { ...compiled, plan: { ...compiled.plan, timeout, ttlSecondsAfterFinished } };
+}
+
+function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowPlan>> {
   const path = under(where.path, "jobs");
   const ids = Object.keys(spec.jobs);
   if (ids.length === 0 || ids.length > maxJobs) {
@@ -87,6 +98,7 @@ function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowP
   errors.push(
     ...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(where.path, "on", "schedule", at))),
   );
+  if (on.webhook) compileWebhook(on.webhook, inputs, where.path, errors);
   const context = { jobs, graph, inputs: inputNames, variables: [...env.keys()], uses, where };
   const plans = new Map<string, JobPlan>();
   for (const id of graph.order) {

@@ -4,6 +4,7 @@ import type { GithubCaller, WorkflowGithub } from "#api/kinds/github.ts";
 import type { Approvers, JobBatch, JobSpec } from "#api/kinds/job.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { RetryRules } from "#api/runs.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
 import type { ContextValues, Evaluated } from "./expressions/evaluate.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
@@ -21,11 +22,9 @@ export type EnvPlan = ReadonlyMap<string, Template>;
 export type Flag = boolean | Condition;
 
 /** Retries after a failure. */
-export interface RetryPlan {
+export interface RetryPlan extends RetryRules {
   /** The total number of attempts. */
   readonly attempts: number;
-  /** Milliseconds before the second attempt; doubles each time. */
-  readonly backoffMs: number;
 }
 
 /** A group of runs and jobs in which only one is in progress at a time. */
@@ -150,6 +149,7 @@ export interface StepsWork {
   readonly isolation?: JobSpec["isolation"];
   /** Copied to the Run of each step. */
   readonly resources?: JobSpec["resources"];
+  readonly identity?: JobSpec["identity"];
   readonly steps: readonly StepPlan[];
 }
 
@@ -219,6 +219,10 @@ export interface WorkflowPlan {
   readonly concurrency?: ConcurrencyPlan;
   /** The display name of a run. */
   readonly runName?: Template;
+  /** The default for a run's `spec.timeout`. */
+  readonly timeout?: string | undefined;
+  /** The default for a run's `spec.ttlSecondsAfterFinished`. */
+  readonly ttlSecondsAfterFinished?: number | undefined;
   /** Declared outputs by name, evaluated with the `jobs` context. */
   readonly outputs: ReadonlyMap<string, Template>;
   /** Only set for a GitHub workflow. */

@@ -2,14 +2,13 @@
 import { invalid } from "#api/validation/rule.ts";
 import { cronProblem, parseCron } from "./cron.ts";
 import { type FieldError, under } from "./field-error.ts";
-import { type InputPlan, inputValues } from "./inputs.ts";
 import type { Schedule } from "./plain/triggers.ts";
 
 const minute = 60_000;
 
 /**
  * Returns the first time after `after`, or undefined if there is none.
- * @throws if {@link scheduleErrors} reports errors
+ * @throws if {@link timeErrors} reports errors
  */
 export function nextTime({ cron, timezone = "UTC", timeZone = timezone }: Schedule, after: number): number | undefined {
   const times = parseCron(cron, timeZone);
@@ -52,14 +51,10 @@ export function timeErrors(schedule: Schedule, path: string): readonly FieldErro
   }
 }
 
-/** Returns the errors that keep an entry from ever starting a run. */
-export function scheduleErrors(
-  schedule: Schedule,
-  inputs: ReadonlyMap<string, InputPlan>,
-  path: string,
-): readonly FieldError[] {
-  const errors = timeErrors(schedule, path);
-  if (errors.length > 0) return errors;
-  const values = inputValues(inputs, schedule.inputs ?? {}, "the Workflow", under(path, "inputs"));
-  return values.ok ? [] : values.errors;
+/** Formats a time as RFC 3339 in the entry's time zone, so that its date is the date that the cron line has matched. */
+export function localTime({ timezone = "UTC", timeZone = timezone }: Schedule, time: number): string {
+  const text = new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" }).format(time);
+  const [, offset = "Z"] = /GMT(?!\+00:00)([+-]\d\d:\d\d)/.exec(text) ?? [];
+  const offsetMs = -Date.parse(`1970-01-01T00:00:00${offset}`);
+  return new Date(time + offsetMs).toISOString().replace(/\.\d+Z$/, offset);
 }

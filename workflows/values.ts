@@ -1,6 +1,7 @@
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { whyBad } from "#machines/workflow-run/status.ts";
+import { scheduleValues } from "./expressions/contexts.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
 import type { Progress } from "./expressions/functions.ts";
 import type { JobPlan, RunValues, StrategyPlan, WorkflowPlan } from "./plan.ts";
@@ -57,7 +58,10 @@ export function runValues(run: WorkflowRun, inputs: RunValues["inputs"], plan?: 
   const { phase, attempt = 1, reason = "", message = "" } = run.status ?? {};
   // In other phases, the reason describes a finished run or what the run is waiting for.
   const why = phase === "Stopping" ? { reason, message } : { reason: "", message: "" };
-  return { inputs, run: { name, uid, namespace, workflow, attempt, ...why } };
+  return {
+    inputs,
+    run: { name, uid, namespace, workflow, attempt, ...why, ...scheduleValues(run.spec.scheduledTime) },
+  };
 }
 
 /** Adds the reason why the run fails, or will fail, to the `run` context. It is rarely used, so the jobs are scanned lazily. */

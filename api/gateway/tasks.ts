@@ -99,7 +99,7 @@ export const WaitQuery = (event: string) =>
 export const IdempotencyHeaders = Type.Object({
   "idempotency-key": Type.Optional(
     Type.String({
-      description: "If you repeat a request with the same key, the task or session is created only once.",
+      description: "If you repeat a request with the same key, the task, session or run is created only once.",
       pattern: "^[A-Za-z0-9_.:+/=-]{1,255}$",
       "x-expected": "1 to 255 letters, digits or any of . : + / = _ -",
     }),

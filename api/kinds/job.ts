@@ -1,9 +1,12 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { maxInlineItemsBytes, maxItems, maxParallelism } from "../batch-limits.ts";
 import { maxIdentityLength } from "../identity.ts";
+import { retryReasons } from "../reasons.ts";
 import { AnyValue, AtomicList, Duration, Enum, MapOf, Opaque, WorkingPath } from "../schema.ts";
 import { itemSettings } from "./chunk.ts";
 import { Limits } from "./limits.ts";
+import { IdentityRequest } from "./program-identity.ts";
+import { backoffFields, ExitCodes } from "./retry.ts";
 
 /** The pattern for job IDs and step names. */
 export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
@@ -60,11 +63,16 @@ const Retry = () =>
           minimum: 1,
           maximum: 100,
         }),
-        backoff: Type.Optional(
-          Duration(
-            "Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.",
-          ),
+        ...backoffFields(),
+        reasons: Type.Optional(
+          AtomicList(Enum(retryReasons), {
+            description:
+              "Failure reasons to retry. `PodLost` is valid only on a job. Without `reasons` and `exitCodes`, all retryable failures are retried.",
+            minItems: 1,
+            maxItems: 32,
+          }),
         ),
+        exitCodes: ExitCodes("reasons"),
       },
       { description: "How to retry after a failure." },
     ),
@@ -325,6 +333,7 @@ export const JobSpec = Type.Object(
         { description: "Resources that the job can use." },
       ),
     ),
+    identity: Type.Optional(IdentityRequest),
     isolation: Type.Optional(
       Enum(["Pod", "None"], {
         description:

@@ -6,10 +6,12 @@ import {
   immutable,
   LabelName,
   ListMap,
+  ObjectName,
   ObservedGeneration,
   reasonAndMessage,
   Time,
 } from "../schema.ts";
+import { archivePattern } from "../workspace-archive.ts";
 import { HistoryFields } from "./history.ts";
 import { KeyRef } from "./run.ts";
 
@@ -64,6 +66,34 @@ const WorkspacePod = Type.Object(
 );
 export type WorkspacePod = Static<typeof WorkspacePod>;
 
+export const WorkspaceArchive = (description: string) =>
+  Type.String({ description, maxLength: 200, pattern: archivePattern.source });
+
+export const SaveReason = () =>
+  Enum(["Requested", "NodeDrain", "Rollout", "PodDeletion"], {
+    description:
+      "Why the workspace is saved. `Requested` stands for `spec.save`, which is also set after a long wait at a gate. `Rollout` includes scale-downs.",
+  });
+
+const WorkspaceSave = Type.Object(
+  {
+    reason: SaveReason(),
+    request: Type.Optional(
+      Type.String({ description: "ID of the save. While it is set, no Run starts in the workspace.", maxLength: 96 }),
+    ),
+    time: Time("Time at which the save was requested, succeeded or failed."),
+    archive: Type.Optional(WorkspaceArchive("Identifies the saved files. Set when the save has succeeded.")),
+    image: Type.Optional(Type.String({ description: "Image of the workspace's Pod.", maxLength: 2048 })),
+    error: Type.Optional(Type.String({ description: "Why the latest attempt to save failed.", maxLength: 1024 })),
+    failures: Type.Optional(Type.Integer({ description: "Number of failed attempts to save.", minimum: 1 })),
+  },
+  {
+    description:
+      "Progress of saving the workspace to the artifact store. It is removed if the workspace stays on its Pod.",
+  },
+);
+export type WorkspaceSave = Static<typeof WorkspaceSave>;
+
 export const PersistentWorkspaceSpec = Type.Object(
   {
     runtime: LabelName("Name of the Runtime whose workspace volume holds the directory."),
@@ -75,6 +105,24 @@ export const PersistentWorkspaceSpec = Type.Object(
       }),
     ),
     pod: Type.Optional(WorkspacePod),
+    save: Type.Optional(
+      Type.Boolean({
+        description:
+          "If true, the workspace is saved when its running Runs have finished. New Runs wait, and the workspace no longer keeps its Pod. Requires the `use` permission, and `saveWorkspaces` in the Runtime.",
+      }),
+    ),
+    restoreFrom: Type.Optional(
+      Type.Object(
+        {
+          name: ObjectName("Name of the saved workspace. It must have the same Runtime."),
+          archive: WorkspaceArchive("The value of `status.save.archive` in the saved workspace."),
+        },
+        {
+          description:
+            "Fills the workspace with the files of a saved workspace, for which you need the `use` permission.",
+        },
+      ),
+    ),
     ttlSecondsAfterUnused: Type.Optional(
       Type.Integer({
         description:
@@ -94,7 +142,7 @@ export const PersistentWorkspaceSpec = Type.Object(
     description:
       "Desired state of the workspace, a directory that several Runs share. A workspace does not isolate its users, so they must trust each other.",
     "x-kubernetes-validations": [
-      ...immutable("runtime", "mode", "pod"),
+      ...immutable("runtime", "mode", "pod", "restoreFrom"),
       {
         rule: "!has(self.pod) || self.mode == 'DedicatedPod'",
         message: "pod requires the mode DedicatedPod",
@@ -127,6 +175,10 @@ export const PersistentWorkspaceStatus = Type.Object(
     lastUsedTime: Type.Optional(Time("Time at which the last Run that used the workspace finished.")),
     activeRuns: Type.Optional(
       Type.Integer({ description: "Number of unfinished Runs that refer to the workspace.", minimum: 0 }),
+    ),
+    save: Type.Optional(WorkspaceSave),
+    restoreTime: Type.Optional(
+      Time("Time at which the files of `spec.restoreFrom` were restored. Runs wait until then."),
     ),
     ...HistoryFields(),
     conditions: Type.Optional(Conditions()),

@@ -26,6 +26,8 @@ import { ArtifactRef } from "./artifact-ref.ts";
 import { ChunkReport } from "./chunk.ts";
 import { HistoryFields } from "./history.ts";
 import { Limits, RunUsage } from "./limits.ts";
+import { IdentityRequest } from "./program-identity.ts";
+import { backoffFields, ExitCodes } from "./retry.ts";
 import { Mode, Source } from "./run-program.ts";
 
 export type RunPhase = (typeof runPhases)[number];
@@ -182,17 +184,15 @@ export const RetryPolicy = Type.Object(
         default: 1,
       }),
     ),
-    backoff: Type.Optional(
-      Duration(
-        "Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.",
-      ),
-    ),
+    ...backoffFields(),
     retryableReasons: Type.Optional(
       AtomicList(Enum(retryableRunFailures), {
-        description: "Failure reasons to retry. If empty, all retryable failures are retried.",
+        description:
+          "Failure reasons to retry. If empty, and `retryableExitCodes` is not set, all retryable failures are retried.",
         maxItems: 32,
       }),
     ),
+    retryableExitCodes: ExitCodes("retryableReasons"),
   },
   { description: "How to retry the Run after a failed attempt." },
 );
@@ -282,6 +282,7 @@ export const RunSpec = Type.Object(
           "Set this to `Pod` to give the Run a dedicated Pod. If not set, the Run shares a Pod with other Runs as capacity allows.",
       }),
     ),
+    identity: Type.Optional(IdentityRequest),
     priority: Type.Optional(
       Type.Integer({
         description: "Scheduling priority. Runs with a higher priority are scheduled first. Defaults to 0.",
@@ -338,6 +339,7 @@ export const RunSpec = Type.Object(
         "affinity",
         "resources",
         "isolation",
+        "identity",
         "priority",
         "env",
         "retryPolicy",

@@ -13,6 +13,7 @@ import {
   Quantity,
 } from "../schema.ts";
 import { Limits } from "./limits.ts";
+import { RuntimeIdentity } from "./program-identity.ts";
 
 /** The core/v1 volume sources that a workspace may use. Kubernetes defines their contents. */
 export const workspaceVolumeSources = [
@@ -227,8 +228,13 @@ const Rollout = Type.Object(
         pattern: "^(100|[1-9]?[0-9])%$",
       }),
     ),
+    waitTimeout: Type.Optional(
+      Duration(
+        "How long a rollout or a scale-down waits for the tasks, jobs and unsaved workspaces of a Pod. If `drain.timeout` is longer, it applies instead. Defaults to 6h, and can be at most 168h.",
+      ),
+    ),
   },
-  { description: "How Pods are replaced when the template changes." },
+  { description: "How Pods are removed when the template changes or the pool shrinks." },
 );
 
 const DisruptionBudget = Type.Object(
@@ -415,6 +421,7 @@ export const RuntimeSpec = Type.Object(
         { description: "Settings of the ServiceAccount `runtime-NAME`, which the controller creates for the Pods." },
       ),
     ),
+    identity: Type.Optional(RuntimeIdentity),
     secrets: Type.Optional(
       NameList(
         "Names of the Secrets that Runs may refer to. They are mounted only into the kruntimes agent container.",
@@ -432,13 +439,21 @@ export const RuntimeSpec = Type.Object(
           "If true, the `runtime` container gets a readiness probe and a liveness probe, unless the template defines them. Use this if a policy requires probes. A new Pod can take about a second longer to accept Runs.",
       }),
     ),
+    saveWorkspaces: Type.Optional(
+      Type.Boolean({
+        description:
+          "If true, workspaces are saved to the artifact store before their Pod is removed. Jobs then continue on another Pod, and you can restore other workspaces. Requires `artifactStore`.",
+      }),
+    ),
     rollout: Type.Optional(Rollout),
     disruptionBudget: Type.Optional(DisruptionBudget),
     drain: Type.Optional(
       Type.Object(
         {
           timeout: Type.Optional(
-            Duration("How long a Pod that is being replaced can continue its work. Defaults to 5m."),
+            Duration(
+              "How long a Pod can continue its work when it is deleted or its node is drained. A rollout also waits this long for sessions and functions. Defaults to 5m.",
+            ),
           ),
         },
         { description: "How Pods are drained when they are replaced." },
@@ -460,6 +475,11 @@ export const RuntimeSpec = Type.Object(
         messageExpression:
           "'replicas must not be greater than autoscaling.maxReplicas, but replicas is %d and autoscaling.maxReplicas is %d'.format([self.replicas, self.autoscaling.maxReplicas])",
         fieldPath: ".replicas",
+      },
+      {
+        rule: "!has(self.saveWorkspaces) || !self.saveWorkspaces || has(self.artifactStore)",
+        message: "saveWorkspaces requires an artifact store; set artifactStore, or remove saveWorkspaces",
+        fieldPath: ".saveWorkspaces",
       },
     ],
   },

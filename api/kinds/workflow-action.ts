@@ -105,6 +105,12 @@ export const WorkflowActionSpec = Type.Object(
                 "If true, a job with `batch` runs only its failed and unfinished items, and keeps the other results. A job still runs all items if a job that it needs runs again, if it uses a changed input, or if its Batch was deleted or cancelled directly.",
             }),
           ),
+          fromFailedStep: Type.Optional(
+            Type.Boolean({
+              description:
+                "If true, a failed or stopped job keeps its workspace and its finished steps, and continues with the first step that did not succeed. The Retry fails if such a job would have to repeat a finished step.",
+            }),
+          ),
           inputs: Type.Optional(
             Opaque({
               description: "New values for inputs, by name. They apply to this attempt and to later attempts.",

@@ -20,6 +20,7 @@ import { ArtifactRef } from "./artifact-ref.ts";
 import { GithubCaller, WorkflowRunGithub } from "./github.ts";
 import { HistoryFields } from "./history.ts";
 import { Jobs } from "./job.ts";
+import { SaveReason, WorkspaceArchive } from "./persistent-workspace.ts";
 
 export type { JobPhase, StepPhase, WorkflowRunPhase } from "../workflow-phases.ts";
 export { jobPhases, stepPhases };
@@ -49,11 +50,19 @@ export const WorkflowRunSpec = Type.Object(
     parallelism: Type.Optional(
       Type.Integer({ description: "Maximum number of jobs that run at the same time.", minimum: 1, maximum: 256 }),
     ),
-    timeout: Type.Optional(Duration("Maximum duration of the whole run.")),
+    scheduledTime: Type.Optional(
+      Type.String({
+        description:
+          "Time for which the run was scheduled, with the UTC offset of its schedule's time zone. Expressions read it as `run.scheduled-time`. It does not delay the run, and cannot be changed.",
+        format: "date-time",
+        maxLength: 35,
+      }),
+    ),
+    timeout: Type.Optional(Duration("Maximum duration of the whole run. Defaults to the Workflow's `timeout`.")),
     ttlSecondsAfterFinished: Type.Optional(
       Type.Integer({
         description:
-          "Number of seconds after the WorkflowRun finishes before it is deleted. If not set, the WorkflowRun is kept.",
+          "Number of seconds after the WorkflowRun finishes before it is deleted. Defaults to the Workflow's value. Without either value, only the installation's retention deletes the WorkflowRun.",
         minimum: 0,
         format: "int32",
       }),
@@ -220,6 +229,20 @@ export type JobAttempt = Static<typeof JobAttempt>;
 /** The maximum number of distinct artifact names that the steps of one job may produce. */
 export const maxJobArtifacts = 64;
 
+export const maxJobMoves = 4;
+
+const JobMove = Type.Object({
+  reason: SaveReason(),
+  saveTime: Time("Time at which the job's files were saved, and the job released its Pod."),
+  restoreTime: Type.Optional(Time("Time at which the job requested a new Pod to restore its files.")),
+  previousImage: Type.Optional(
+    Type.String({
+      description: "Image of the Pod that the job left. It is removed if the job continues with the same image.",
+      maxLength: 2048,
+    }),
+  ),
+});
+
 export const JobStatus = Type.Object({
   phase: Enum(jobPhases, { description: "Current phase of the job." }),
   reason: reason(),
@@ -241,6 +264,12 @@ export const JobStatus = Type.Object({
           minimum: 1,
         }),
         attempt: Type.Integer({ description: "Number of the job's first attempt after the Retry.", minimum: 1 }),
+        workspace: Type.Optional(
+          Type.String({
+            description: "The earlier workspace in which this attempt continues, if the Retry set `fromFailedStep`.",
+            maxLength: 253,
+          }),
+        ),
         batch: Type.Optional(
           Type.Object(
             {
@@ -264,6 +293,18 @@ export const JobStatus = Type.Object({
       minimum: 0,
       maximum: 100,
     }),
+  ),
+  savedFiles: Type.Optional(
+    WorkspaceArchive("Identifies the job's files in the artifact store while the job has no Pod."),
+  ),
+  moves: Type.Optional(
+    AtomicList(JobMove, {
+      description: "The most recent moves of this attempt to another Pod.",
+      maxItems: maxJobMoves,
+    }),
+  ),
+  cannotMove: Type.Optional(
+    Type.String({ description: "Why the job stays on a Pod that it should leave.", maxLength: 1024 }),
   ),
   startTime: Type.Optional(Time("Time at which the job started.")),
   ...cleanupTimes("the job was asked to stop"),
@@ -354,6 +395,7 @@ const ActionHistoryEntry = Type.Object({
   at: Time("Time at which the WorkflowAction was applied."),
   attempt: Type.Integer({ description: "Attempt of the run. For a Retry, this is the new attempt.", minimum: 1 }),
   gates: Type.Optional(Type.String({ description: "Gates that were approved or rejected.", maxLength: 512 })),
+  fromFailedStep: Type.Optional(Type.Boolean({ description: "True if a Retry continued a job from its failed step." })),
   changedInputs: Type.Optional(Type.Boolean({ description: "True if a Retry changed the value of an input." })),
 });
 export type ActionHistoryEntry = Static<typeof ActionHistoryEntry>;
@@ -480,6 +522,13 @@ export const WorkflowRunStatus = Type.Object(
         { name: ObjectName("Name of the ControllerRevision.") },
         { description: "Snapshot of the Workflows and Actions that the run uses." },
       ),
+    ),
+    ttlSecondsAfterFinished: Type.Optional(
+      Type.Integer({
+        description: "The Workflow's TTL when the run started. `spec.ttlSecondsAfterFinished` takes precedence.",
+        minimum: 0,
+        format: "int32",
+      }),
     ),
     startTime: Type.Optional(Time("Time at which the run left the `Pending` phase.")),
     stopTime: Type.Optional(Time("Time at which the run timed out. Only set while the run is stopping.")),

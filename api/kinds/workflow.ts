@@ -1,6 +1,6 @@
 import { type Static, Type } from "@sinclair/typebox";
 import type { Resource } from "../meta.ts";
-import { AnyValue, AtomicList, Conditions, ObservedGeneration, Time } from "../schema.ts";
+import { AnyValue, AtomicList, Conditions, Duration, Enum, ObservedGeneration, Time } from "../schema.ts";
 import { WorkflowGithub } from "./github.ts";
 import { Concurrency, Defaults, Env, foreign, Inputs, Jobs, Outputs, StepSpec } from "./job.ts";
 
@@ -13,7 +13,7 @@ export const WorkflowSpec = Type.Object(
     on: Type.Optional(
       AnyValue({
         description:
-          "Triggers of the Workflow. kruntimes reads `schedule`, and the inputs of `workflow_dispatch` and `workflow_call`.",
+          "Triggers of the Workflow. kruntimes reads `schedule`, `webhook`, and the inputs of `workflow_dispatch` and `workflow_call`.",
       }),
     ),
     true: Type.Optional(
@@ -36,6 +36,15 @@ export const WorkflowSpec = Type.Object(
     ),
     permissions: foreign(),
     concurrency: Concurrency(),
+    timeout: Type.Optional(Duration("Maximum duration of each run, unless the WorkflowRun sets `spec.timeout`.")),
+    ttlSecondsAfterFinished: Type.Optional(
+      Type.Integer({
+        description:
+          "Number of seconds after a run finishes before it is deleted, unless the WorkflowRun sets `spec.ttlSecondsAfterFinished`. A run that another run has called is deleted with its caller instead.",
+        minimum: 0,
+        format: "int32",
+      }),
+    ),
     defaults: Defaults(),
     github: Type.Optional(WorkflowGithub),
   },
@@ -105,10 +114,25 @@ const NumberedRun = Type.Object({
   number: Type.Integer({ description: "Value of `github.run_number` in the run.", minimum: 1 }),
 });
 
+const LastRun = Type.Object(
+  {
+    name: Type.String({ description: "Name of the WorkflowRun, which may have been deleted.", maxLength: 253 }),
+    result: Enum(["Succeeded", "Failed", "TimedOut", "Stopped"], { description: "How the run ended." }),
+    completionTime: Time("Time at which the run finished."),
+  },
+  { description: "The top-level run that finished most recently. It is updated at most every 10 seconds." },
+);
+export type LastRun = Static<typeof LastRun>;
+
 export const WorkflowStatus = Type.Object(
   {
     observedGeneration: ObservedGeneration(),
     jobs: Type.Optional(Type.Integer({ description: "Number of jobs.", minimum: 0 })),
+    lastRun: Type.Optional(LastRun),
+    lastSuccessTime: Type.Optional(Time("Most recent time at which a top-level run succeeded.")),
+    lastFailureTime: Type.Optional(
+      Time("Most recent time at which a top-level run failed, timed out or was replaced by its schedule."),
+    ),
     lastScheduleTime: Type.Optional(Time("Most recent time in `on.schedule` for which a run was started.")),
     nextScheduleTime: Type.Optional(
       Time("Next time in `on.schedule`. Absent if the Workflow is invalid or all of its entries are suspended."),

@@ -7,7 +7,7 @@ type Advice = Readonly<Record<string, string>>;
 const entries = (kind: Kind, prefix: string, message: string, advice: Advice): Unsupported[] =>
   Object.entries(advice).map(([field, text]) => ({ kind, path: `${prefix}.${field}`, message, advice: text }));
 
-const permissions = "Remove it. Runs do not get a token, so there are no permissions to configure.";
+const permissions = "Remove it. To give a job a Kubernetes token, set its identity.";
 
 /** GitHub Actions keys that have a different form in kruntimes. */
 const jobForeign: Advice = {

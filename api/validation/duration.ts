@@ -1,5 +1,6 @@
 import { formatDuration, maxDurationMs, parseDuration } from "#util/duration.ts";
 import type { FieldError } from "../field-error.ts";
+import { defaultMaxBackoffMs } from "../runs.ts";
 import { invalid } from "./rule.ts";
 
 /** The inclusive bounds of a duration, in milliseconds. */
@@ -31,6 +32,23 @@ export function checkDuration(
       `Use a duration from ${brief(minMs)} to ${brief(maxMs)}.`,
     ),
   ];
+}
+
+const backoffBounds = { minMs: 0, maxMs: 24 * 3_600_000 };
+
+/** Checks the delays of a retry policy. A first delay above the maximum would be shortened silently. */
+export function checkBackoff(
+  path: string,
+  { backoff, maxBackoff }: { readonly backoff?: string; readonly maxBackoff?: string } = {},
+): FieldError[] {
+  const errors = [
+    ...checkDuration(`${path}.backoff`, backoff, backoffBounds),
+    ...checkDuration(`${path}.maxBackoff`, maxBackoff, backoffBounds),
+  ];
+  const maxMs = parseDuration(maxBackoff) ?? defaultMaxBackoffMs;
+  if (errors.length > 0 || (parseDuration(backoff) ?? 0) <= maxMs) return errors;
+  const message = `${backoff} is longer than maxBackoff, which is ${brief(maxMs)}`;
+  return [invalid(`${path}.backoff`, message, `Set maxBackoff to at least ${backoff}, or use a shorter backoff.`)];
 }
 
 /** Formats a bound as users write it: 24h instead of 24h0m0s. */

@@ -25,7 +25,7 @@ import { runSource } from "./run-source.ts";
 import { runtimeCapacity, runtimeDurations, runtimeServiceAccount, runtimeSudo, runtimeVolumes } from "./runtime.ts";
 import { runtimeBucket } from "./runtime-bucket.ts";
 import { runtimeContainers } from "./runtime-containers.ts";
-import { runtimeIdentity } from "./runtime-identity.ts";
+import { runtimeIdentity, runtimeProgramAccount } from "./runtime-identity.ts";
 import { runtimePod } from "./runtime-pod.ts";
 import { specDepth, specSize } from "./size.ts";
 import { workflowRunDurations } from "./workflow-run-durations.ts";
@@ -51,6 +51,7 @@ const runtimeRules: readonly Rule<Runtime>[] = [
   runtimeVolumes,
   runtimeSudo,
   runtimeIdentity,
+  runtimeProgramAccount,
   runtimeServiceAccount,
   runtimeBucket,
   runtimeCapacity,

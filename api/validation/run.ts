@@ -2,16 +2,14 @@ import { isReservedVariable } from "../environment.ts";
 import type { FieldError } from "../field-error.ts";
 import type { Run } from "../kinds/run.ts";
 import { checkRelativePath, pathsOverlap, withoutDotPrefix } from "../paths.ts";
-import { maxBackoffMs } from "../runs.ts";
 import { checkAmounts, checkLimits } from "./amounts.ts";
-import { checkDuration } from "./duration.ts";
+import { checkBackoff, checkDuration } from "./duration.ts";
 import type { Rule } from "./rule.ts";
 import { duplicate, forbidden, invalid, required } from "./rule.ts";
 
-/** The delay before a retry never exceeds a minute, so a longer first delay would not be honoured. */
 export const runDurations: Rule<Run> = ({ spec }) => [
   ...checkDuration("spec.timeout", spec.timeout),
-  ...checkDuration("spec.retryPolicy.backoff", spec.retryPolicy?.backoff, { minMs: 0, maxMs: maxBackoffMs }),
+  ...checkBackoff("spec.retryPolicy", spec.retryPolicy),
 ];
 
 /** kruntimes would silently overwrite a user's value for a reserved variable. */

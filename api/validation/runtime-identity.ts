@@ -9,7 +9,7 @@ const identities = {
   podCertificate: "this volume would give programs in the Pod a certificate with the identity of the kruntimes agent",
 } as const;
 
-const ownCredentials = "Pass credentials to the runtime container in env or in a Secret volume instead.";
+const ownCredentials = "To give programs a ServiceAccount, set spec.identity instead.";
 
 /** The paths on a node that expose the tokens and Secrets of all its Pods. */
 const nodeIdentities = ["/var/lib/kubelet", "/proc"];
@@ -27,6 +27,18 @@ export const runtimeIdentity: Rule<Runtime> = ({ spec }) => {
     ...ofStore(path, volume, claim),
   ]);
 };
+
+/** The chart's policy also rejects the accounts of the components, whose names depend on the release. */
+export const runtimeProgramAccount: Rule<Runtime> = ({ spec }) =>
+  spec.identity?.serviceAccountName.startsWith("runtime-")
+    ? [
+        forbidden(
+          "spec.identity.serviceAccountName",
+          "names that begin with runtime- are reserved for kruntimes",
+          "Create a separate ServiceAccount for your programs.",
+        ),
+      ]
+    : [];
 
 type Volume = Readonly<Record<string, unknown>>;
 

@@ -39,14 +39,14 @@ const refused: readonly {
     field: "automountServiceAccountToken",
     when: (value) => value === true,
     message: "programs in the Pod must not have access to the ServiceAccount token of the kruntimes agent",
-    advice: "Pass credentials to the runtime container in env or in a volume instead.",
+    advice: "To give programs a ServiceAccount, set spec.identity instead.",
   },
   ...["serviceAccountName", "serviceAccount"].map((field) => ({
     field,
     when: (value: unknown) => value !== undefined && value !== "",
     message:
       "you cannot choose the ServiceAccount, because kruntimes creates one that only its agent container can use",
-    advice: "Pass credentials to the runtime container in env or in a volume instead.",
+    advice: "To give programs a ServiceAccount, set spec.identity instead.",
   })),
   {
     field: "terminationGracePeriodSeconds",

@@ -15,6 +15,10 @@ const spec = "spec.template.spec";
 
 const cases: Record<string, { object: Runtime; refused: string[] }> = {
   "an image is enough": { object: runtime(), refused: [] },
+  "the account of an agent as the identity of programs": {
+    object: runtime({ identity: { serviceAccountName: "runtime-bash" } }),
+    refused: ["spec.identity.serviceAccountName"],
+  },
   "sidecars, volumes and limits of the user's own": {
     object: runtime(
       pod({

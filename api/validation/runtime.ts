@@ -20,6 +20,7 @@ const idleBounds = { minMs: 1000, maxMs: 24 * 3_600_000 };
 
 export const runtimeDurations: Rule<Runtime> = ({ spec }) => [
   ...checkDuration("spec.drain.timeout", spec.drain?.timeout, { minMs: 0, maxMs: maxDrainMs }),
+  ...checkDuration("spec.rollout.waitTimeout", spec.rollout?.waitTimeout, { minMs: 0, maxMs: 7 * maxDrainMs }),
   ...checkDuration("spec.autoscaling.idleTimeout", spec.autoscaling?.idleTimeout, idleBounds),
 ];
 

@@ -6,6 +6,7 @@ export const components: Readonly<Record<string, (args: readonly string[]) => Pr
   console: async (args) => (await import("../../console/server/main.ts")).main(args),
   "run-extension-api": async (args) => (await import("../../extension-api/server/main.ts")).main(args),
   gateway: async (args) => (await import("../../gateway/main.ts")).main(args),
+  receiver: async (args) => (await import("../../gateway/webhooks/main.ts")).main(args),
   agent: async (args) => {
     // The cluster has exited, so there is no reason to drain.
     whenParentEnds(() => process.exit(1));

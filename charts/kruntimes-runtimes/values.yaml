@@ -28,6 +28,8 @@ artifacts:
     existingSecret: ""
     # Name of an existing PersistentVolumeClaim. If empty, the chart creates the claim `store-RELEASE`.
     existingClaim: ""
+    # With `saveWorkspaces`, the maximum number of seconds for which the server delays its shutdown while saves are pending.
+    shutdownSeconds: 660
     # Resource requests and limits of the server.
     resources:
       requests: { cpu: 50m, memory: 128Mi }
@@ -53,6 +55,8 @@ artifacts:
   # Maximum number of bytes that the compressed caches of workflows can use in the store. Set this to 0 to store no caches.
   # Defaults to 2 GiB.
   cacheBudgetBytes: null
+  # Saves workspaces to the store before their Pod is removed, so that jobs continue on another Pod. Has no effect without a store.
+  saveWorkspaces: false
   # Name of the PersistentVolumeClaim for the volume.
   claimName: artifacts
   # Creates the PersistentVolumeClaim. The claim is kept when you uninstall the release. Set this to `false` to use an existing
@@ -111,7 +115,7 @@ runtimes:
     runs: 2
     # Pods that each serve a single Run or job with `isolation: Pod`, for example `{ warm: 2, max: 20 }`.
     isolatedPods: {}
-    # How Pods are replaced when the cluster is full, for example `{ maxUnavailable: 25% }`.
+    # How Pods are replaced, for example `{ maxUnavailable: 25%, waitTimeout: 12h }`.
     rollout: {}
     # Settings of the Runtime's PodDisruptionBudget. To create no budget, set `{ enabled: false }`.
     disruptionBudget: {}
@@ -133,11 +137,13 @@ runtimes:
     secrets: []
     # Names of the ConfigMaps in this namespace that Runs may refer to.
     configMaps: []
+    # A ServiceAccount for programs, for example `{ serviceAccountName: deployer, audiences: [vault] }`. See docs/concepts/identity.md.
+    identity: {}
     # The ServiceAccount `runtime-NAME`, which the Pods use.
     serviceAccount:
       # Annotations for the ServiceAccount, for example `{ eks.amazonaws.com/role-arn: ARN }`.
       annotations: {}
-    # How long a Pod can continue its work when it is being replaced or its node is being drained.
+    # How long a Pod can continue its work when it is being deleted or its node is being drained.
     drainTimeout: 5m
     # A NetworkPolicy that blocks outgoing traffic from the Pods, except to the destinations that you list. If you list nothing,
     # outgoing traffic is not restricted.
@@ -189,7 +195,7 @@ runtimes:
     # The volume to mount at `/workspace`, as a Kubernetes volume source.
     workspace:
       emptyDir: { sizeLimit: 10Gi }
-    # How long a Pod that is being replaced can continue its work.
+    # How long a Pod that is being deleted can continue its work.
     drainTimeout: 5m
   # A Runtime for the code interpreter, with IPython, the usual data packages and Node.js.
   python-data:
@@ -210,5 +216,5 @@ runtimes:
     # The volume to mount at `/workspace`, as a Kubernetes volume source.
     workspace:
       emptyDir: { sizeLimit: 10Gi }
-    # How long a Pod that is being replaced can continue its work.
+    # How long a Pod that is being deleted can continue its work.
     drainTimeout: 5m

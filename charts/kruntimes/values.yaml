@@ -22,6 +22,14 @@ controlPlane:
   # templates, set this to `false` for the second release.
   enabled: true
 
+# Deletes finished Runs, WorkflowRuns and Batches that have no TTL. `scripts/install.sh` sets both limits for a first installation.
+# See docs/operations/administration.md.
+retention:
+  # How long finished work is kept, for example `720h`. If empty, there is no age limit.
+  maxAge: ""
+  # Number of finished objects that each namespace keeps, including one Run for each workflow step. If 0, there is no limit.
+  maxObjects: 0
+
 # The archive stores finished WorkflowRuns in PostgreSQL.
 archive:
   # Name of a Secret in the release's namespace that contains the connection string. The Secret is mounted at `/archive`, so it
@@ -269,6 +277,18 @@ gateway:
       # PEM certificate of the CA that signed the certificate. Set this if clients do not already trust that CA.
       caBundle: ""
 
+# A receiver starts Workflows for webhooks that are signed with `X-Hub-Signature-256`. See docs/concepts/webhooks.md.
+receiver:
+  # The existing namespaces that get a receiver, for example `{ my-team: { workflows: [build] } }`. `workflows` lists the Workflows
+  # that the receiver can start. `secretName` (default `webhook-secrets`) names a Secret with a key for each Workflow. To serve
+  # HTTPS, set `tlsSecretName` to a `kubernetes.io/tls` Secret.
+  namespaces: {}
+  <<: *component
+  # Resource requests and limits of each replica.
+  resources:
+    requests: { cpu: 10m, memory: 96Mi }
+    limits: { memory: 512Mi }
+
 # The agent runs in every Runtime Pod. Changing these values replaces all Pods of all Runtimes. The old Pods are drained first.
 agent:
   # Names of the Secrets that Runtime Pods use to pull the kruntimes image. They must exist in every namespace that has Runtimes.
@@ -281,7 +301,7 @@ agent:
 # ValidatingAdmissionPolicies, which the API server enforces.
 policies:
   # Installs the policies that restrict which component can make each status change. For example, an agent can only update the
-  # Runs on its own Pod. The policies that protect who submitted or approved a WorkflowRun are always installed.
+  # Runs on its own Pod. The policies that protect identities and approvals are always installed.
   enabled: true
   # Requires a user who creates a WorkflowAction to have the matching verb (`suspend`, `resume`, `stop`, `terminate` or `retry`)
   # on the WorkflowRun.

@@ -12,6 +12,11 @@ export interface KindName extends Pick<KindRecord, "resource"> {
   readonly spellings: readonly string[];
 }
 
+/** These are not short names in the CRDs, because other projects have a kind named Workspace. */
+const extraSpellings: Readonly<Record<string, readonly string[]>> = {
+  persistentworkspaces: ["workspace", "workspaces"],
+};
+
 export function nameOfKind({ resource, shortNames }: KindRecord): KindName {
   const { kind: title, plural } = resource;
   const word = title.toLowerCase();
@@ -20,7 +25,7 @@ export function nameOfKind({ resource, shortNames }: KindRecord): KindName {
     title,
     titles: title + plural.slice(title.length),
     word,
-    spellings: [word, plural, ...shortNames],
+    spellings: [word, plural, ...shortNames, ...(extraSpellings[plural] ?? [])],
   };
 }
 

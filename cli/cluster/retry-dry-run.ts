@@ -2,7 +2,7 @@
 import { isFromArchive } from "#api/archive-api.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import { labels } from "#api/labels.ts";
-import { batches, runs, workflowRuns } from "#api/resources.ts";
+import { batches, persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { inheritedStatus } from "#controllers/workflow-restore/retry-archived.ts";
 import { previewRetry, type RetryTarget } from "#controllers/workflow-run/actions/preview-retry.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
@@ -22,13 +22,17 @@ export async function dryRunRetry(
   retry: WorkflowActionSpec["retry"],
   cluster: ClusterContext,
 ): Promise<string> {
-  const target = await readTarget(name, cluster);
+  const target = await readTarget(name, retry, cluster);
   const { outcome, reason, message = "" } = previewRetry(target, retry ?? {}, cluster.env.clock.now());
   if (outcome === "Failed") throw new ActionError("FailedPrecondition", message, { ...(reason && { reason }) });
   return message;
 }
 
-async function readTarget(name: string, { client, namespace }: ClusterContext): Promise<RetryTarget> {
+async function readTarget(
+  name: string,
+  retry: WorkflowActionSpec["retry"],
+  { client, namespace }: ClusterContext,
+): Promise<RetryTarget> {
   const run = await client.of(workflowRuns).get({ name, namespace });
   if (isFromArchive(run)) {
     const { snapshot } = await readArchivedFamily(client, run.metadata);
@@ -36,10 +40,17 @@ async function readTarget(name: string, { client, namespace }: ClusterContext): 
   }
   const ref = run.status?.snapshotRef;
   const children = { namespace, labelSelector: `${labels.workflowRunUID}=${run.metadata.uid}` };
-  const [revision, childRuns, childBatches] = await Promise.all([
+  const [revision, childRuns, childBatches, workspaces] = await Promise.all([
     ref && orNothing(client.of(controllerRevisions).get({ ...ref, namespace })),
     listAll(client.of(runs), children),
     listAll(client.of(batches), children),
+    retry?.fromFailedStep ? listAll(client.of(persistentWorkspaces), children) : { items: [] },
   ]);
-  return { run, revision, runUids: childRuns.items.map(({ metadata }) => metadata.uid), batches: childBatches.items };
+  return {
+    run,
+    revision,
+    runUids: childRuns.items.map(({ metadata }) => metadata.uid),
+    batches: childBatches.items,
+    jobWorkspaces: workspaces.items,
+  };
 }

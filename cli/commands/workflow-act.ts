@@ -28,6 +28,7 @@ interface Flags extends ClusterFlags {
   readonly message?: string;
   readonly restartSuccessful?: true;
   readonly failedItems?: true;
+  readonly fromFailedStep?: true;
   readonly job?: string;
   readonly allJobs?: true;
   readonly dryRun?: true;
@@ -103,6 +104,7 @@ const verbs: readonly Verb[] = [
     examples: [
       ["Retry the failed jobs", "workflow retry ci-x7k2p"],
       ["Show which jobs would run again", "workflow retry ci-x7k2p --dry-run"],
+      ["Continue the failed jobs without repeating their finished steps", "workflow retry ci-x7k2p --from-failed-step"],
       ["Retry only the failed items of a batch job", "workflow retry ci-x7k2p --failed-items"],
       ["Retry with a different input value", "workflow retry ci-x7k2p --set region=south"],
       [
@@ -155,6 +157,7 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       );
       command.option("--all-jobs", "rerun all jobs, including those that succeeded");
       command.option("--restart-successful", "also rerun the selected jobs that succeeded");
+      command.option("--from-failed-step", "continue each failed job from its failed step, with its existing files");
       command.option("--failed-items", "in batch jobs, run only the items that failed or did not finish");
       command.option("--set <name=value>", "change the value of an input (repeatable)", pairs);
       command.addOption(new Option("--dry-run", "only show which jobs would run again").conflicts("output"));
@@ -266,8 +269,12 @@ function parametersOf(action: WorkflowActionVerb, flags: Flags): Partial<Workflo
   if (action === "Stop" && (nodeFieldSelector !== undefined || message !== undefined)) {
     return { stop: { ...nodes, ...(message !== undefined && { message }) } };
   }
-  const { restartSuccessful, failedItems, set: inputs, job, allJobs } = flags;
-  const settings = { ...(failedItems && { failedItems }), ...(inputs && { inputs }) };
+  const { restartSuccessful, failedItems, fromFailedStep, set: inputs, job, allJobs } = flags;
+  const settings = {
+    ...(failedItems && { failedItems }),
+    ...(fromFailedStep && { fromFailedStep }),
+    ...(inputs && { inputs }),
+  };
   if (job !== undefined || allJobs) {
     if ([job, allJobs, nodeFieldSelector].filter((flag) => flag !== undefined).length > 1) {
       throw new CliError("--job, --all-jobs and --node-field-selector cannot be combined", {
@@ -281,10 +288,7 @@ function parametersOf(action: WorkflowActionVerb, flags: Flags): Partial<Workflo
       advice: "Select the jobs to run again.",
     });
   }
-  if (
-    action === "Retry" &&
-    (nodeFieldSelector !== undefined || restartSuccessful || failedItems || inputs !== undefined)
-  ) {
+  if (action === "Retry" && (nodeFieldSelector !== undefined || Object.keys(settings).length > 0)) {
     return { retry: { ...nodes, ...(restartSuccessful && { restartSuccessful }), ...settings } };
   }
   return undefined;

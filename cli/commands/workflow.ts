@@ -10,6 +10,8 @@ import type { VerbFlags } from "../kinds/types.ts";
 import { type AddCommand, rejectUnknownCommands, withExamples } from "./command.ts";
 import { addWorkflowActions } from "./workflow-act.ts";
 import { addWorkflowArchive } from "./workflow-archive.ts";
+import { addWorkflowBackfill } from "./workflow-backfill.ts";
+import { addWorkflowExec } from "./workflow-exec.ts";
 import { addWorkflowImport } from "./workflow-import.ts";
 import { addWorkflowLint } from "./workflow-lint.ts";
 import { addWorkflowRun } from "./workflow-run.ts";
@@ -25,11 +27,13 @@ export const addWorkflow: AddCommand = (parent, env, end) => {
   workflow.showHelpAfterError(`     See ${env.invokedAs} workflow --help.`);
   for (const add of [
     addWorkflowRun,
+    addWorkflowBackfill,
     addWorkflowLint,
     addWorkflowImport,
     addWorkflowVerbs,
     addWorkflowWatch,
     addWorkflowUsage,
+    addWorkflowExec,
     addWorkflowActions,
     addWorkflowArchive,
   ])

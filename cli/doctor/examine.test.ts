@@ -80,6 +80,15 @@ test.each<[typeof sound, string[]]>([
       "warning APIServices: v1alpha1.uploads.kruntimes.io is not registered, so krt cannot access uploads",
     ],
   ],
+  [
+    Object.fromEntries(
+      ["runs", "workflowruns", "batches"].map((plural) => [
+        `/kruntimes.io/v1alpha1/${plural}`,
+        { items: [], metadata: { remainingItemCount: 20_000 } },
+      ]),
+    ),
+    ["warning objects: 60000 Runs, WorkflowRuns and Batches are stored"],
+  ],
   [{ "/leases": lease(30_000) }, ["warning clocks: the clock of node n1 is 30 s ahead of this machine's clock"]],
   [
     { "/leases": lease(-60_000) },

@@ -1,5 +1,6 @@
 import { StatusError } from "#kube/transport.ts";
 import { archive } from "./archive.ts";
+import { includedStores, objects } from "./capacity.ts";
 import { confinement } from "./confinement.ts";
 import { type CheckContext, type Finding, read } from "./finding.ts";
 import { autoscalers, istio, restoredData, restoredWork, signingKey } from "./integrations.ts";
@@ -31,6 +32,8 @@ export async function* examine(context: CheckContext): AsyncGenerator<Finding & 
       GitOps: signingKey,
       "restored work": restoredWork,
       "restored data": restoredData,
+      objects,
+      "included store": includedStores,
     }),
     webhook,
     storage,

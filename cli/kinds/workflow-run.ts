@@ -26,13 +26,35 @@ export const logs = (
 export const describe = async (run: WorkflowRun, cluster: ClusterContext): Promise<string[]> => [
   ...describeObject(kindRecords.workflowruns, run, cluster.clock.now()),
   ...section("Jobs", await treeLines(run, {}, cluster)),
+  ...section("Moves", moveLines(run)),
   ...section("Actions", actionLines(run)),
 ];
 
+function moveLines({ status }: WorkflowRun): string[] {
+  const rows = Object.entries(status?.jobs ?? {}).flatMap(([id, { moves = [], cannotMove }]) => [
+    ...moves.map(({ reason, saveTime, restoreTime = "", previousImage }) => [
+      id,
+      ...[saveTime, restoreTime].map((time) => time.replace(/\.\d+/, "")),
+      restoreTime && previousImage ? `${reason}; the image was ${previousImage}` : reason,
+    ]),
+    ...(cannotMove ? [[id, "", "", `cannot move: ${cannotMove}`]] : []),
+  ]);
+  return table(
+    ["JOB", "SAVED", "RESTORED", "DETAILS"],
+    rows.map((row) => row.map(printable)),
+  );
+}
+
 function actionLines({ status }: WorkflowRun): string[] {
   const rows = (status?.actionHistory ?? []).map(
-    ({ at, attempt, action, user = unknownUser, gates = "", changedInputs }) =>
-      [at.replace(/\.\d+/, ""), String(attempt), action, user, changedInputs ? "changed inputs" : gates].map(printable),
+    ({ at, attempt, action, user = unknownUser, gates = "", changedInputs, fromFailedStep }) =>
+      [
+        at.replace(/\.\d+/, ""),
+        String(attempt),
+        action,
+        user,
+        changedInputs ? "changed inputs" : fromFailedStep ? "from the failed step" : gates,
+      ].map(printable),
   );
   return table(["TIME", "ATTEMPT", "ACTION", "USER", "DETAILS"], rows);
 }

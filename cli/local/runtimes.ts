@@ -76,6 +76,7 @@ function runtimeOf(name: Name): New<Runtime> {
       server: { type: "Injected", interpreter: name },
       template: { spec: { containers: [{ name: "runtime", image: images[name] }] } },
       artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: claim } },
+      saveWorkspaces: true,
     },
   };
 }

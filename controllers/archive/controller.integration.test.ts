@@ -8,6 +8,7 @@ import { runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/r
 import type { Archive } from "#archive/port.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { type Controllers, createControllers } from "#controllers/index.ts";
+import type { RetentionSettings } from "#controllers/retention/plan.ts";
 import { ArchiveReader } from "#extension-api/archive/reader.ts";
 import { controllerRevisions, leases, namespaces, pods, replicaSets } from "#kube/builtin.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
@@ -43,7 +44,7 @@ beforeEach(async () => {
 });
 
 /** Starts or restarts all controllers. */
-async function start(settings: ArchiveSettings = {}, isEnabled = true): Promise<void> {
+async function start(settings: ArchiveSettings = {}, isEnabled = true, retention?: RetentionSettings): Promise<void> {
   life?.abort();
   life = new AbortController();
   const archive: Archive = {
@@ -64,6 +65,7 @@ async function start(settings: ArchiveSettings = {}, isEnabled = true): Promise<
       workflow: { workspaceTtlSeconds: 1 },
       actions: { ttlSeconds: 10 },
       archive: settings,
+      retention,
     },
   );
   await controllers.start(life.signal);
@@ -119,6 +121,17 @@ test("a run leaves the cluster and the archive after their retentions", async ()
   expect([await live(), await archived()]).toEqual([undefined, expect.anything()]);
   await elapse(180_000);
   expect(await archived()).toBeUndefined();
+});
+
+test("the installation's retention waits for the archive", async () => {
+  await start({}, true, { maxAgeSeconds: 1 });
+  failure = "full";
+  await failedRun();
+  await elapse(2 * deletionTimeoutMs);
+  expect((await world.target("a")).metadata.deletionTimestamp).toBeUndefined();
+  failure = undefined;
+  await elapse(180_000);
+  expect([await live(), await archived()]).toEqual([undefined, expect.anything()]);
 });
 
 test.each(["down", "full", "crash"] as const)(

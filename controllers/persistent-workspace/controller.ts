@@ -7,6 +7,7 @@ import { persistentWorkspaces } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { withStatus } from "#api/status.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
+import { pendingSave } from "#api/workspace-save.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
 import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf } from "#controllers/pods.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
@@ -31,6 +32,7 @@ import {
 import { isOfRunningJob, isPending, jobsPerPod, podsForJobs } from "./jobs.ts";
 import { endOfUse, LastUse } from "./last-use.ts";
 import { lossOfPod, type Seen, workspaceObservers } from "./observe.ts";
+import { saveSupportOf } from "./observe-save.ts";
 import { isUpToDate } from "./up-to-date.ts";
 import { UsagePace } from "./usage-pace.ts";
 
@@ -112,7 +114,7 @@ export function createPersistentWorkspace(
     if (old === undefined && next !== undefined) wakeUnbound(runtimeOf(next));
   });
   informers.runtimes.onChange((old, next) => {
-    if (old !== undefined && next !== undefined) {
+    if (old !== undefined && next !== undefined && old.spec.saveWorkspaces === next.spec.saveWorkspaces) {
       if (old.metadata.generation !== next.metadata.generation) wakeUnbound(keyOf(next));
       return;
     }
@@ -180,14 +182,22 @@ export function createPersistentWorkspace(
       awaitsMorePods: (pod) => isOfRunningJob(workspace) && isCrowded(pod, runtime, candidates.length),
       podNamed: (name) => informers.pods.get(`${namespace}/${name}`),
       activeRuns,
+      saving: gatherSaving(workspace, informers.runtimes.get(runtime)),
       lastCompletion: lastUse.of(key, status),
       usageDue: activeRuns > 0 ? pace.due(uid, clock.now()) : 0,
       ...(isDedicated(workspace) && gatherDedicated(workspace, informers.runtimes.get(runtime))),
     };
-    if (status.phase === "Lost" || lossOfPod(seen, status) === undefined) return seen;
+    const isFinal = status.phase === "Lost" && pendingSave(status) === undefined;
+    if (isFinal || lossOfPod(seen, status) === undefined) return seen;
     // Lost is permanent, so read the Pod from the API server first.
     const live = await orNothing(podClient.get({ namespace, name: status.boundPod ?? "" }));
     return { ...seen, cacheIsStale: true, podNamed: () => live };
+  }
+
+  function gatherSaving({ metadata, status }: PersistentWorkspace, runtime: Runtime | undefined): Seen["saving"] {
+    if (!runtime?.spec.saveWorkspaces) return undefined;
+    const pod = informers.pods.get(`${metadata.namespace}/${status?.boundPod}`);
+    return saveSupportOf(runtime.spec, pod, pod && setOf(pod)?.spec.template);
   }
 
   function gatherDedicated(workspace: PersistentWorkspace, runtime: Runtime | undefined): Partial<Gathered> {

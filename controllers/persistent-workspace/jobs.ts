@@ -13,6 +13,12 @@ export const maxGrowthWaitMs = 120_000;
 
 export const isPending = ({ status }: PersistentWorkspace): boolean => (status?.phase ?? "Pending") === "Pending";
 
+export const isOfJob = ({ metadata }: PersistentWorkspace): boolean =>
+  metadata.ownerReferences?.some(({ controller, kind }) => controller && kind === "WorkflowRun") ?? false;
+
+export const isOfFinishedJob = (workspace: PersistentWorkspace): boolean =>
+  workspace.spec.ttlSecondsAfterUnused !== undefined && isOfJob(workspace);
+
 /** A job's workspace gets its TTL when the job ends. */
 export const isOfRunningJob = (workspace: PersistentWorkspace): boolean =>
   workspace.spec.ttlSecondsAfterUnused === undefined &&

@@ -1,3 +1,4 @@
+import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import { workspacePath } from "#api/names.ts";
@@ -13,9 +14,9 @@ import { fnv1a32 } from "#util/hash.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { crashingService, podProgress, type SeenPod } from "./dedicated-pod.ts";
 import { isOfRunningJob, maxGrowthWaitMs } from "./jobs.ts";
+import { type SaveState, saveObservers } from "./observe-save.ts";
 
-export interface Seen {
-  readonly workspace: PersistentWorkspace;
+export interface Seen extends SaveState {
   readonly runtimeExists: boolean;
   /** The Runtime's ready Pods that accept new work. */
   readonly candidates: readonly Pod[];
@@ -27,10 +28,6 @@ export interface Seen {
   readonly dedicated?: SeenPod;
   /** Whether the Pod is no longer reserved for this workspace, which has the mode `DedicatedPod`. */
   isTaken?(pod: Pod): boolean;
-  /** Returns the Pod that currently has the given name. */
-  podNamed(name: string): Pod | undefined;
-  /** The number of unfinished Runs that refer to the workspace. */
-  readonly activeRuns: number;
   /** The latest end of a Run that referred to the workspace since it was bound, in milliseconds since the epoch. */
   readonly lastCompletion: number | undefined;
   /** When the number of active Runs may be written again, milliseconds since the epoch. */
@@ -44,6 +41,7 @@ export const unusedDelayMs = 1000;
 const betweenStepsMs = 30_000;
 
 export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Seen & ReconcileTime> = {
+  ...saveObservers,
   DELETED: ({ workspace, now }) => (isDeleted(workspace) ? { now } : undefined),
   NOT_DELETED: ({ workspace }) => (isDeleted(workspace) ? undefined : {}),
   FINALIZER_LEFT: ({ workspace }) => (hasFinalizer(workspace) ? {} : undefined),
@@ -87,10 +85,13 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
     const loss = lossOfPod(seen, status);
     return loss && { ...loss, now: seen.now };
   },
-  TTL_SEEN: ({ workspace, activeRuns, lastCompletion = 0, now, hasPassed }, { lastUsedTime, boundTime }) => {
+  TTL_SEEN: (
+    { workspace, activeRuns, lastCompletion = 0, now, hasPassed },
+    { lastUsedTime, boundTime, restoreTime },
+  ) => {
     const { ttlSecondsAfterUnused: ttlSeconds, cleanupPolicy = "DeleteAfterTTL" } = workspace.spec;
     if (ttlSeconds === undefined || isDeleted(workspace)) return undefined;
-    const lastUse = Math.max(lastCompletion, parseTime(lastUsedTime) ?? 0, parseTime(boundTime) ?? 0);
+    const lastUse = Math.max(lastCompletion, parseTime(lastUsedTime) ?? 0, parseTime(restoreTime ?? boundTime) ?? 0);
     return { ttlSeconds, cleanupPolicy, activeRuns, hasElapsed: hasPassed(lastUse + ttlSeconds * 1000), now };
   },
   USE: ({ activeRuns, usageDue, now, hasPassed }, { boundPod }) =>
@@ -132,6 +133,8 @@ function choosePod({
   if (dedicated?.pod && isReady(dedicated.pod) && !isDraining(dedicated.pod)) return dedicated.pod;
   const sorted = [...candidates].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const pick = sorted[fnv1a32(workspace.metadata.uid) % sorted.length];
+  // An older agent would ignore `restoreFrom`, and create an empty directory.
+  if (pick && workspace.spec.restoreFrom && agentVersionOf(pick) < agentVersions.savedWorkspaces) return undefined;
   return pick && (areOutdated || awaitsMorePods(pick)) && !hasPassed(endOfGrowthWait(workspace)) ? undefined : pick;
 }
 

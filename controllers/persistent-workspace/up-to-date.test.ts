@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { agentVersions } from "#api/agent-version.ts";
+import type { RuntimeIdentity } from "#api/kinds/program-identity.ts";
 import { annotations } from "#api/labels.ts";
+import { podTemplate } from "#controllers/runtime-pool/pod-template.ts";
 import { isUpToDate } from "./up-to-date.ts";
 
 test("a new workspace avoids a Pod that could never start a step with limits", () => {
@@ -11,4 +13,16 @@ test("a new workspace avoids a Pod that could never start a step with limits", (
       { template: { spec } },
     );
   expect([agentVersions.limits - 1, agentVersions.current].map(isUsable)).toEqual([false, true]);
+});
+
+test.each<[RuntimeIdentity | undefined, boolean]>([
+  [undefined, false],
+  [{ serviceAccountName: "new" }, false],
+  [{ serviceAccountName: "old", audiences: ["vault"] }, false],
+  [{ serviceAccountName: "new", audiences: ["vault", "other"] }, true],
+])("a Pod with the identity %j is up to date: %s", (identity, expected) => {
+  const template = { spec: { containers: [{ name: "runtime", image: "debian" }] } };
+  const before = { metadata: { name: "bash", uid: "u" }, spec: { template, ...(identity && { identity }) } };
+  const pod = podTemplate(before, { image: "kruntimes", clusterUid: "c" });
+  expect(isUpToDate(pod, { template, identity: { serviceAccountName: "new", audiences: ["vault"] } })).toBe(expected);
 });

@@ -7,7 +7,7 @@ import { labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
-import { autoscalingOf, capacityOf, drainTimeoutOf, isolatedPodsOf, replicasOf } from "#api/runtimes.ts";
+import { autoscalingOf, capacityOf, drainTimeoutOf, isolatedPodsOf, replicasOf, waitTimeoutOf } from "#api/runtimes.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { awaitsPod, awaitsSlot, type ControllerDeps, type Informers } from "#controllers/informers.ts";
 import { isPending } from "#controllers/persistent-workspace/jobs.ts";
@@ -281,6 +281,7 @@ export function createRuntimePool(
       split,
       replicas: replicasOf(runtime.spec),
       drainTimeoutMs: drainTimeoutOf(runtime.spec),
+      waitTimeoutMs: waitTimeoutOf(runtime.spec),
       minAvailable: minAvailableOf(runtime, split?.open),
       current: split?.open,
       old: sets.filter((set) => !isCurrent(set)).map(withPods),
@@ -362,9 +363,9 @@ export function createRuntimePool(
 
 function withoutCounts(status: RuntimeStatus) {
   const { activeRuns: _active, usedSlots: _used, waitingRuns: _waiting, waitingForPods: _forPods, ...rest } = status;
-  // The message of a rollout names Runs, which change as often as the counts.
+  // The message of a rollout or a scale-down names Runs, which change as often as the counts.
   const conditions = rest.conditions?.map((one) =>
-    one.reason === "RolloutInProgress" ? { ...one, message: "" } : one,
+    one.reason === "RolloutInProgress" || one.reason === "ScalingDown" ? { ...one, message: "" } : one,
   );
   return { ...rest, conditions };
 }

@@ -84,6 +84,7 @@ test("a cordon marks a Pod as draining, and an uncordon removes only that mark",
   expect(observeCordons(pods, now).changes).toMatchObject([
     { pod: pods[0]?.pod, annotations: { [annotations.draining]: timestamp(now), [annotations.cordoned]: "true" } },
     { pod: pods[2]?.pod, annotations: { [annotations.draining]: null, [annotations.cordoned]: null } },
+    { pod: pods[4]?.pod, annotations: { [annotations.cordonedAt]: timestamp(now) } },
   ]);
 });
 
@@ -152,6 +153,19 @@ describe("the label that allows an eviction", () => {
     ["E2: a Pod with an unused workspace", { markedFor: settleMs, workspace: "user" }, true, undefined],
     ["E2: a Pod between two steps of a job", { markedFor: 100_000, workspace: "job" }, false, 200_000],
     ["E2: a busy Pod after the timeout", { markedFor: drainTimeoutMs, activeRuns: 1 }, true, undefined],
+    [
+      "E2: a busy Pod that a rollout has drained for an hour",
+      {
+        placement: "cordoned",
+        activeRuns: 1,
+        annotations: {
+          [annotations.draining]: timestamp(now - 3_600_000),
+          [annotations.cordonedAt]: timestamp(now - 100_000),
+        },
+      },
+      false,
+      200_000,
+    ],
     ["E3: a busy, pinned Pod", { placement: "pinned", activeRuns: 1 }, true, undefined],
   ])("%s", (_, options, isEvictable, nextDeadlineMs) => {
     expect(pass(options)).toEqual([isEvictable, nextDeadlineMs]);

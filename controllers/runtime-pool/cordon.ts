@@ -2,7 +2,7 @@
 
 import { annotations } from "#api/labels.ts";
 import { settleMs } from "#api/retirement.ts";
-import { isReady } from "#controllers/pods.ts";
+import { cordonTimeOf, isReady } from "#controllers/pods.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { timestamp } from "#util/time.ts";
@@ -56,6 +56,11 @@ export function observeCordons(pods: readonly PlacedPod[], now: number): Plan {
     if (placement === "cordoned" && drainingSince(one) === undefined) {
       const marks = { [annotations.draining]: timestamp(now), [annotations.cordoned]: "true" };
       return [{ kind: "annotate", pod, annotations: marks }];
+    }
+    // A rollout may have drained the Pod for hours, but the node's drain timeout starts now.
+    if (!isMarked(one) && (placement === "cordoned") !== (cordonTimeOf(pod) !== undefined)) {
+      const time = placement === "cordoned" ? timestamp(now) : null;
+      return [{ kind: "annotate", pod, annotations: { [annotations.cordonedAt]: time } }];
     }
     if (placement === "cordoned" || !isMarked(one)) return [];
     const marks = { [annotations.draining]: null, [annotations.cordoned]: null, [annotations.deletionCost]: null };

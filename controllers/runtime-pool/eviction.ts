@@ -2,10 +2,12 @@
 
 import { annotations, labels } from "#api/labels.ts";
 import { settleMs } from "#api/retirement.ts";
+import { cordonTimeOf } from "#controllers/pods.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
+import { parseTime } from "#util/time.ts";
 import type { IdleSince } from "./autoscale.ts";
 import type { PlacedPod } from "./cordon.ts";
-import { drainingSince, isGone, isIdle, type Plan, type PoolChange } from "./observe.ts";
+import { isGone, isIdle, type Plan, type PoolChange } from "./observe.ts";
 
 /** How long a Pod must be idle before it can be evicted. The delay avoids two writes for each short Run. */
 export const evictableAfterMs = 30_000;
@@ -71,7 +73,9 @@ function releaseTime(one: PlacedPod, idleSince: number | undefined, timeoutMs: n
   if (one.placement === "pinned") return now;
   if (one.placement === "open") return idleSince === undefined ? undefined : idleSince + evictableAfterMs;
   // An assignment that was in flight when the Pod was marked may still arrive.
-  return (drainingSince(one) ?? now) + (idleSince === undefined ? timeoutMs : Math.min(settleMs, timeoutMs));
+  return (
+    (parseTime(cordonTimeOf(one.pod)) ?? now) + (idleSince === undefined ? timeoutMs : Math.min(settleMs, timeoutMs))
+  );
 }
 
 const isExempt = ({ userAnnotations }: SeenEviction) => userAnnotations[annotations.safeToEvict] === "true";

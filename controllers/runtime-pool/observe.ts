@@ -11,6 +11,8 @@ export interface PoolPod {
   readonly pod: Pod;
   /** The number of unfinished Runs that are assigned to the Pod. */
   readonly activeRuns: number;
+  /** Whether one of those Runs is a task. Sessions and functions do not end without being asked. */
+  readonly hasTask?: boolean;
   /** Whether the Pod holds a workspace whose files are still needed. */
   readonly holdsWorkspace: boolean;
   /** Names one Run or bound workspace on the Pod, apart from the workspaces of finished jobs. */
@@ -20,6 +22,8 @@ export interface PoolPod {
 export interface Seen {
   readonly replicas: number;
   readonly drainTimeoutMs: number;
+  /** Replaces the drain timeout for a Pod that has tasks or workspaces. */
+  readonly waitTimeoutMs?: number;
   /** The number of Pods that must keep accepting work while a rollout frees capacity. If undefined, it frees none. */
   readonly minAvailable?: number | undefined;
   /** The ReplicaSet of the current template, or undefined if it has not been created yet. */
@@ -74,7 +78,7 @@ export const isIdle = (one: PoolPod) => one.activeRuns === 0 && !one.holdsWorksp
  * - S3: When enough new Pods are ready, drain the old Pods and delete the idle ones.
  * - S4: To scale up, first remove drain marks and then add replicas.
  * - S5: To scale down, drain the emptiest Pods and delete the idle ones.
- * - S6: Delete a Pod that has drained for longer than the timeout, along with its work.
+ * - S6: Delete a Pod that has drained for longer than its timeout, along with its work.
  * - S7: If a busy Pod is not ready, wait before deleting others, because its ReplicaSet would delete that Pod instead.
  * - S8: Remove an old ReplicaSet that has no Pods.
  * - S9: If new Pods are waiting for capacity, remove empty old Pods down to the minimum, but never the last working Pod.
@@ -226,17 +230,27 @@ interface Leave {
   readonly replicas: number;
 }
 
+const timeoutOf = (one: PoolPod, { drainTimeoutMs, waitTimeoutMs = drainTimeoutMs }: Seen): number =>
+  one.hasTask || one.holdsWorkspace ? waitTimeoutMs : drainTimeoutMs;
+
+/** Returns when a draining Pod is deleted even if it still has work, or undefined if the Pod is not draining. */
+export function removalDeadline(one: PoolPod, seen: Seen): number | undefined {
+  const since = drainingSince(one);
+  return since === undefined ? undefined : since + timeoutOf(one, seen);
+}
+
 /** Removes draining Pods that are idle or have timed out from their ReplicaSet. */
 function letGo({ set, living, leaving, replicas }: Leave, seen: Seen, time: ReconcileTime): PoolChange[] {
   const over: PoolPod[] = [];
   for (const one of leaving) {
-    const since = drainingSince(one);
+    const deadline = removalDeadline(one, seen);
     // The Pod must be marked first, because an assignment in flight could still reach an unmarked Pod.
-    if (since === undefined) continue;
-    if (isIdle(one) || time.hasPassed(since + seen.drainTimeoutMs)) over.push(one);
+    if (deadline === undefined) continue;
+    if (isIdle(one) || time.hasPassed(deadline)) over.push(one);
   }
-  // The busy Pod has until the drain timeout to become ready. A change to the Pod triggers another pass.
-  if (wouldMiss(over, living) && !haveDrainedFor(seen.drainTimeoutMs, over, time)) return [];
+  // The busy Pod has until its own timeout to become ready. A change to the Pod triggers another pass.
+  const timeoutMs = Math.max(...living.filter((one) => !isReady(one)).map((one) => timeoutOf(one, seen)));
+  if (wouldMiss(over, living) && !haveDrainedFor(timeoutMs, over, time)) return [];
   const wanted = replicas - over.length;
   if (over.length === 0 && (set.spec.replicas ?? 1) === wanted) return [];
   return [{ kind: "shrink", set, replicas: wanted, pods: over.map(({ pod }) => pod) }];

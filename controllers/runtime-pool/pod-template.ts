@@ -2,6 +2,7 @@ import { agentVersions } from "#api/agent-version.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { podContainers, podPaths, podPorts, podVolumes, referencePaths } from "#api/pod-layout.ts";
+import { identityArgs } from "#api/program-identity.ts";
 import { capacityOf, drainTimeoutOf, logBudgetOf } from "#api/runtimes.ts";
 import type { Container, Open, PodTemplateSpec, Volume, VolumeMount } from "#kube/builtin.ts";
 import { storeAccess } from "#stores/descriptors.ts";
@@ -151,6 +152,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
       ...(installation ? [`--installation=${installation.namespace}/${installation.name}`] : []),
       `--service-port=${podPorts.services}`,
       ...(listed.length === 0 ? [] : [`--references=${referencePaths.root}`]),
+      ...identityArgs(runtime.spec.identity),
       ...(cluster ? agentOnCluster.args : []),
     ],
     env: [

@@ -2,7 +2,8 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { maxUnavailableOf } from "#api/runtimes.ts";
 import { isDeleting, isReady } from "#controllers/pods.ts";
-import { isGone, type PoolPod, type Rollout, type Seen } from "./observe.ts";
+import { parseTime, timestamp } from "#util/time.ts";
+import { isGone, type PoolPod, type Rollout, removalDeadline, type Seen } from "./observe.ts";
 
 /**
  * Returns the number of Pods that must keep accepting work. The base is the number of Pods that have actually worked, because a
@@ -25,13 +26,13 @@ export function reportRollout(seen: Seen, { updated, shortage, kept, displaced }
   const others = seen.old
     .flatMap(({ pods }) => pods)
     .filter((one) => !kept.includes(one) && (!isGone(one) || isDeleting(one.pod)));
-  if (shortage === 0) return { message: [progress, ...holdersOf(others)].join("; "), isBlocked: false };
+  if (shortage === 0) return { message: [progress, ...holdersOf(others, seen)].join("; "), isBlocked: false };
   const report = (isBlocked: boolean, ...details: string[]) => ({
     message: [progress, "the cluster or a quota has no capacity for a new Pod", ...details].join("; "),
     isBlocked,
   });
   if (displaced.length > 0 || others.length > 0)
-    return report(false, "old Pods are being removed", ...holdersOf(others));
+    return report(false, "old Pods are being removed", ...holdersOf(others, seen));
   if (kept.length === 0) return report(false);
   const available = updated + kept.length;
   if (available > Math.max(1, seen.minAvailable ?? 1)) return report(false, ...holdersOf(kept));
@@ -46,5 +47,13 @@ export function reportRollout(seen: Seen, { updated, shortage, kept, displaced }
   return report(true, `${last}. Add capacity, or delete that Pod when it has no work`);
 }
 
-const holdersOf = (pods: readonly PoolPod[]): string[] =>
-  pods.flatMap(({ pod, holder }) => (holder ? [`Pod ${pod.metadata.name} is held by ${holder}`] : [])).slice(0, 3);
+/** Describes the work that keeps some of these Pods. Without `timeouts`, the work can take any length of time. */
+export function holdersOf(pods: readonly PoolPod[], timeouts?: Seen): string[] {
+  const held = pods.filter(({ holder }) => holder !== undefined).slice(0, 3);
+  return held.map((one) => {
+    const { name, deletionTimestamp } = one.pod.metadata;
+    const deadline = parseTime(deletionTimestamp) ?? (timeouts && removalDeadline(one, timeouts));
+    const until = deadline === undefined ? "" : ` until ${timestamp(deadline).slice(0, 19)}Z at the latest`;
+    return `Pod ${name} is held by ${one.holder}${until}`;
+  });
+}

@@ -3,13 +3,13 @@ import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import { withStalled } from "#api/kstatus.ts";
 import { labels } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
-import { hasEnded, isDeleting, isReady } from "#controllers/pods.ts";
+import { hasEnded, isDeleting, isDraining, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { type PoolPod, rolloutOf, type Seen } from "./observe.ts";
 import type { Problem } from "./problem.ts";
 import { hasStalled, isPoolReady } from "./readiness.ts";
-import { reportRollout } from "./rollout-status.ts";
+import { holdersOf, reportRollout } from "./rollout-status.ts";
 
 const isLiving = (pod: Pod) => !isDeleting(pod) && !hasEnded(pod);
 
@@ -69,9 +69,12 @@ export function statusOf(
   else set("Available", false, "MinimumReplicasUnavailable", `${ready.length} of ${wanted} Pods are ready`);
   if (rolling) set("Progressing", true, "RolloutInProgress", report.message);
   else if (growing) set("Progressing", true, "ScalingUp", `${ready.length} of ${wanted} Pods are ready`);
-  else if (current.length > wanted)
-    set("Progressing", true, "ScalingDown", `the number of Pods is going from ${current.length} to ${wanted}`);
-  else set("Progressing", false, "RolloutComplete", "all Pods are up to date");
+  else if (current.length > wanted) {
+    const draining = living.filter(({ pod }) => isDraining(pod));
+    const holders = holdersOf(draining, runtime.spec.autoscaling === undefined ? seen : undefined);
+    const progress = `the number of Pods is going from ${current.length} to ${wanted}`;
+    set("Progressing", true, "ScalingDown", [progress, ...holders].join("; "));
+  } else set("Progressing", false, "RolloutComplete", "all Pods are up to date");
   const reported = degradation ?? seen.warning;
   if (reported === undefined) set("Degraded", false, "Healthy", "no Pods are failing");
   else set("Degraded", true, reported.reason, reported.message);

@@ -6,7 +6,8 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import type { Informers } from "#controllers/informers.ts";
-import { isOfRunningJob, isPending, podsForJobs } from "#controllers/persistent-workspace/jobs.ts";
+import { isOfFinishedJob, isOfRunningJob, isPending, podsForJobs } from "#controllers/persistent-workspace/jobs.ts";
+import { cordonTimeOf } from "#controllers/pods.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
@@ -14,9 +15,11 @@ import type { ScaledPod } from "./autoscale.ts";
 import { type Backlog, Backlogs } from "./backlog.ts";
 import type { Request } from "./demand.ts";
 
-const isOfFinishedJob = (workspace: PersistentWorkspace) =>
-  workspace.spec.ttlSecondsAfterUnused !== undefined &&
-  (workspace.metadata.ownerReferences?.some(({ controller, kind }) => controller && kind === "WorkflowRun") ?? false);
+const isSaved = ({ status }: PersistentWorkspace) => status?.save?.archive !== undefined;
+
+/** The cache omits the mode of a function, but a function is `Ready` as soon as it has started. */
+const isTask = ({ spec, status }: Run) =>
+  spec.mode?.session === undefined && (status?.phase === "Scheduled" || status?.phase === "Running");
 
 export function poolUsage(informers: Informers) {
   const backlogs = new Backlogs();
@@ -50,6 +53,9 @@ export function poolUsage(informers: Informers) {
   const isBound = ({ status }: PersistentWorkspace) => status?.phase === "Bound";
   const isUsed = (workspace: PersistentWorkspace) => informers.runs.byIndex("workspace", keyOf(workspace)).length > 0;
   const isLive = (one: PersistentWorkspace) => isBound(one) && (!isOfFinishedJob(one) || isUsed(one));
+  const needsSave = (one: PersistentWorkspace) =>
+    !isDedicated(one) &&
+    informers.runtimes.get(`${one.metadata.namespace}/${one.spec.runtime}`)?.spec.saveWorkspaces === true;
 
   function poolPod(pod: Pod): ScaledPod {
     const key = keyOf(pod);
@@ -61,21 +67,23 @@ export function poolUsage(informers: Informers) {
     return {
       pod,
       activeRuns: runs.length,
+      hasTask: runs.some(isTask),
       runs: runs.map(requestOf),
       // These are evaluated only on demand, because thousands of workspaces may be waiting for their TTL.
       get holdsWorkspace() {
-        return holds((one) => isBound(one) && (isUsed(one) || isOfRunningJob(one)));
+        return holds((one) => isLive(one) && !isSaved(one) && (isUsed(one) || isOfRunningJob(one) || needsSave(one)));
       },
       get holder() {
         if (runs[0] !== undefined) return `Run ${runs[0].metadata.name}`;
-        const workspace = find(isLive);
+        const workspace = find((one) => isLive(one) && !isSaved(one));
         return workspace && `workspace ${workspace.metadata.name}`;
       },
       get hasLiveWorkspace() {
-        return holds(isLive);
+        // A node can be uncordoned without a drain, so only an eviction takes its saved workspaces.
+        return holds((one) => isLive(one) && (!isSaved(one) || cordonTimeOf(pod) !== undefined));
       },
       get hasAnyWorkspace() {
-        return holds((one) => one.status?.phase !== "Lost");
+        return holds((one) => one.status?.phase !== "Lost" && !isSaved(one));
       },
     };
   }

@@ -142,5 +142,7 @@ function bindingOf({ metadata, spec, status }: PersistentWorkspace) {
     phase: status?.phase,
     runtime: status?.runtime,
     boundPodUID: status?.boundPodUID,
+    save: status?.save,
+    restoreTime: status?.restoreTime,
   };
 }

@@ -1,6 +1,7 @@
 import { agentVersionOf } from "#api/agent-version.ts";
 import { annotations, group, labels } from "#api/labels.ts";
 import { isReservedVolume, podContainers, podVolumes } from "#api/pod-layout.ts";
+import { identityOfPod, offeredIdentityKeys } from "#api/program-identity.ts";
 import { type Amounts, wholeNumbers } from "#api/quantity.ts";
 import { referenceKey } from "#api/references.ts";
 import { capacityOf } from "#api/runtimes.ts";
@@ -95,11 +96,12 @@ export function viewPod(
 }
 
 export function referencesOfPod({ spec }: Pick<Pod, "spec">): string[] {
-  return (spec.volumes ?? []).flatMap(({ name, secret, configMap }) => {
+  const mounted = (spec.volumes ?? []).flatMap(({ name, secret, configMap }) => {
     if (!isReservedVolume(name) || name === podVolumes.storeCredentials) return [];
     if (secret?.secretName !== undefined) return [referenceKey({ kind: "Secret", name: secret.secretName })];
     return configMap?.name === undefined ? [] : [referenceKey({ kind: "ConfigMap", name: configMap.name })];
   });
+  return [...mounted, ...offeredIdentityKeys(identityOfPod({ spec }))];
 }
 
 function availabilityOf(

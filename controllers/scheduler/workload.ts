@@ -2,7 +2,7 @@ import { requiredAgentVersion } from "#api/agent-version.ts";
 import type { Run, RunAffinityTerm } from "#api/kinds/run.ts";
 import { annotations, nodeTopology } from "#api/labels.ts";
 import type { Amounts } from "#api/quantity.ts";
-import { referenceKey, referencesOf } from "#api/references.ts";
+import { requiredKeys } from "#api/references.ts";
 import { modeOf, requestsOf } from "#api/runs.ts";
 import { parseTime } from "#util/time.ts";
 import { compileSelector, type Labels, type Selector } from "./label-selector.ts";
@@ -97,7 +97,7 @@ export function workloadOf(run: Run, arrival: number): Workload {
     createdAt: parseTime(creationTimestamp) ?? 0,
     arrival,
     affinity: affinityOf(run),
-    references: [...new Set(referencesOf(run).map(referenceKey))].sort(),
+    references: requiredKeys(run),
     usesStore: artifactInputs.length > 0 || source?.upload !== undefined || mode?.session !== undefined,
     store: mode?.task?.chunk?.store,
     agentVersion: requiredAgentVersion(run),

@@ -1,5 +1,6 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WaitingReason } from "#api/reasons.ts";
+import { holdsRuns, savedArchive } from "#api/workspace-save.ts";
 import { podKey } from "./pod-view.ts";
 import type { Slot } from "./slot.ts";
 import type { Workload } from "./workload.ts";
@@ -25,7 +26,8 @@ export type ResolvedWorkspace =
  * W6  bound Pod (by UID) is not there    -> WorkspacePodMismatch: a namesake with another UID has no data
  * W7  bound Pod is ended or being deleted-> WorkspacePodNotReady: the workspace becomes Lost soon
  * W8  bound Pod is not ready             -> WorkspacePodNotReady
- * W9  bound Pod is ready, also draining  -> use it
+ * W9  being saved or restored, or saved  -> WorkspaceInTransfer
+ * W10 bound Pod is ready, also draining  -> use it
  *
  * None of them ends the Run: it waits, and a change of the workspace or of the Pod wakes it.
  */
@@ -54,6 +56,12 @@ export function resolveWorkspace(
     );
   }
   const phase = status?.phase ?? "Pending";
+  if (phase === "Lost" && holdsRuns(workspace)) {
+    const advice = savedArchive(workspace)
+      ? `to use its saved files, run "krt workspace restore ${name} NEW"`
+      : "its files are being saved";
+    return no("WorkspaceLost", `workspace ${name} is lost (${status?.message}); ${advice}`);
+  }
   if (phase === "Lost") {
     return no(
       "WorkspaceLost",
@@ -80,6 +88,10 @@ export function resolveWorkspace(
   if (availability !== "available" && availability !== "draining") {
     const why = availability === "notReady" ? "not ready" : availability === "ended" ? "terminated" : "being deleted";
     return no("WorkspacePodNotReady", `Pod ${boundPod} of workspace ${name} is ${why}`, key);
+  }
+  if (holdsRuns(workspace)) {
+    const state = status?.save ? `accepts no Runs because of its save (${status.save.reason})` : "is being restored";
+    return no("WorkspaceInTransfer", `workspace ${name} ${state}`);
   }
   return { kind: "bound", name, slot: bound };
 }

@@ -46,7 +46,10 @@ export function spansOf(
 ): SpanTree[] {
   if (status === undefined) return [];
   const { namespace, name, uid, creationTimestamp = "" } = metadata;
+  const hasKeptSteps = Object.values(status.jobs ?? {}).some(({ opened }) => opened?.workspace !== undefined);
   const ofStep = (step: StepStatus): SpanTree[] => {
+    // A step that a Retry has kept belongs to the trace of an earlier attempt.
+    if (hasKeptSteps && Number(parseTime(step.completionTime)) < Number(parseTime(status.startTime))) return [];
     const run = caches.runs.get(`${namespace}/${step.runName}`);
     const attributes = {
       "cicd.pipeline.task.run.id": run?.metadata.uid,

@@ -1,4 +1,5 @@
 import { isBatchDone } from "#api/batches.ts";
+import { keepUntil } from "#api/keep-until.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -15,11 +16,12 @@ import { after, done, type Outcome } from "#kube/outcome.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
+import { hasUnreportedActions, isStillNeeded, workflowRunTtl } from "./workflow-runs.ts";
 
 /** An object that is deleted some time after its end. */
 type Finishable = KubeObject & { readonly spec: { ttlSecondsAfterFinished?: number; ttlSeconds?: number } };
 
-const ttlOf = ({ spec }: Finishable) => spec.ttlSecondsAfterFinished ?? spec.ttlSeconds;
+const ownTtl = ({ spec }: Finishable) => spec.ttlSecondsAfterFinished ?? spec.ttlSeconds;
 
 /** Returns the milliseconds until the object should be deleted. Zero or less means now. */
 export function timeLeft(ttlSeconds: number, finishedAt: number, now: number): number {
@@ -75,13 +77,13 @@ export function createWorkflowRunTtl(
     }
     const seen = firstSeen.get(uid) ?? deps.clock.now();
     firstSeen.set(uid, seen);
-    // The results of these actions exist only here until they are reported.
-    if ((run.status?.appliedActions ?? []).length > 0) return undefined;
-    return Math.max(completed, seen);
+    return hasUnreportedActions(run) ? undefined : Math.max(completed, seen);
   };
-  return createTtl("workflow-run-ttl", deps, workflowRuns, informers.workflowRuns, {
+  const controller = createTtl("workflow-run-ttl", deps, workflowRuns, informers.workflowRuns, {
     finishedAt,
-    mustWait: (run) => isHeld(deps, informers, run),
+    ttlOf: (run) => workflowRunTtl(informers, run),
+    notBefore: keepUntil,
+    mustWait: (run) => isStillNeeded(deps, informers, run),
     // Unlike the TTL, the retention does not start again when the controller restarts.
     deadlineOf(run) {
       const completed = parseTime(run.status?.completionTime);
@@ -89,6 +91,11 @@ export function createWorkflowRunTtl(
       return completed + retentionSeconds * 1000;
     },
   });
+  informers.workflows.onChange((old, next) => {
+    if (next === undefined || old?.spec.ttlSecondsAfterFinished === next.spec.ttlSecondsAfterFinished) return;
+    for (const run of informers.workflowRuns.byIndex("workflow", keyOf(next))) controller.enqueue(keyOf(run));
+  });
+  return controller;
 }
 
 /** Deletes SessionSnapshots `ttlSeconds` after their creation. The agents then sweep their files from the artifact store. */
@@ -113,6 +120,10 @@ interface TtlOptions<T> {
    * must not delete it.
    */
   readonly finishedAt: (object: T) => number | undefined;
+  /** Returns the TTL in seconds. Defaults to the TTL in the object's spec. */
+  readonly ttlOf?: (object: T) => number | undefined;
+  /** Returns the earliest time at which the object can expire, in milliseconds since the epoch. */
+  readonly notBefore?: (object: T) => number;
   /** Whether an expired object must stay for now. */
   readonly mustWait?: (object: T) => boolean;
   /** Returns the time at which the object expires regardless of its TTL, in milliseconds since the epoch. */
@@ -124,7 +135,7 @@ function createTtl<T extends Finishable>(
   deps: ControllerDeps,
   resource: ResourceType<T>,
   informer: Informer<T>,
-  { finishedAt, mustWait, deadlineOf }: TtlOptions<T>,
+  { finishedAt, ttlOf = ownTtl, notBefore, mustWait, deadlineOf }: TtlOptions<T>,
 ): Controller {
   const client = deps.client.of(resource);
   const controller = createController({ name, reconcile, workers: 4, ...deps });
@@ -139,14 +150,14 @@ function createTtl<T extends Finishable>(
     if (cached === undefined || dueIn(cached) === undefined) return done;
     const waiting = dueIn(cached) ?? 0;
     if (waiting > 0) return after(waiting, "TTL");
-    if (mustWait?.(cached)) return after(holdRecheckMs, "the archive");
+    if (mustWait?.(cached)) return after(holdRecheckMs, "the object is still needed");
     try {
       // Deletion is permanent, so decide on the live object.
       const live = await client.get(cached.metadata);
       const left = live.metadata.uid === cached.metadata.uid ? dueIn(live) : undefined;
       if (left === undefined) return done;
       if (left > 0) return after(left, "TTL");
-      if (mustWait?.(live)) return after(holdRecheckMs, "the archive");
+      if (mustWait?.(live)) return after(holdRecheckMs, "the object is still needed");
       const { uid, resourceVersion } = live.metadata;
       await client.delete(live.metadata, { preconditions: { uid, resourceVersion }, propagationPolicy: "Background" });
       informer.noteDelete(live);
@@ -165,7 +176,8 @@ function createTtl<T extends Finishable>(
     if (finished === undefined || (ttl ?? deadline) === undefined || object.metadata.deletionTimestamp !== undefined)
       return undefined;
     const now = deps.clock.now();
-    return Math.min(timeLeft(ttl ?? Infinity, finished, now), (deadline ?? Infinity) - now);
+    const left = Math.min(timeLeft(ttl ?? Infinity, finished, now), (deadline ?? Infinity) - now);
+    return Math.max(left, (notBefore?.(object) ?? 0) - now);
   }
 
   return controller;

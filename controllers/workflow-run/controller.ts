@@ -22,6 +22,7 @@ import { lacksTtl, needsTermination } from "./children/follow-ups.ts";
 import { findChildren, isCacheStale } from "./children/lookup.ts";
 import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./children/names.ts";
 import { createGroups } from "./concurrency/groups.ts";
+import { moveEvents } from "./job/move-events.ts";
 import { debounceMs, isRoutine, isWide } from "./pace.ts";
 import { advancing } from "./run/advance.ts";
 import { type ObservedState, planIn, type Source } from "./run/context.ts";
@@ -172,7 +173,7 @@ export function createWorkflowRunController(
           });
           informers.workflowRuns.noteWrite(written, run.metadata.resourceVersion);
           const end = workflowEnd(run.status, status);
-          for (const event of [gatesWait(run.status, status), end]) {
+          for (const event of [gatesWait(run.status, status), ...moveEvents(run.status, status), end]) {
             if (event !== undefined) recordEvent(deps.recorder, workflowRuns, run, event);
           }
           for (const field of deprecatedUse(run.status, status)) warnOfField(deps, run, field);
@@ -244,7 +245,13 @@ export function createWorkflowRunController(
       honorsDeprecated: settings.deprecatedFields !== "ignore",
       inbox,
       runs: await findChildren(run, neededRuns, namedRuns(run), informers.runs, runClient),
-      workspaces: await findChildren(run, ownWorkspaces, namedWorkspaces(run), informers.workspaces, workspaceClient),
+      workspaces: await findChildren(
+        run,
+        ownWorkspaces,
+        namedWorkspaces(run, clock.now()),
+        informers.workspaces,
+        workspaceClient,
+      ),
       ...(parent !== undefined && { parent, root: family.rootOf(parent) }),
       ...(holder !== undefined && { heldBy: holder.metadata.name }),
       waitingBelow: () => [...family.below(run)].filter(waitsForResume).map(({ metadata }) => metadata.name),

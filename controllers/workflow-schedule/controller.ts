@@ -2,7 +2,6 @@ import { findCondition } from "#api/conditions.ts";
 import type { Workflow, WorkflowStatus } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import type { New } from "#api/meta.ts";
 import { keyOf } from "#api/meta.ts";
 import { labelValue } from "#api/names.ts";
 import { replacedAnnotation } from "#api/replaced-run.ts";
@@ -18,8 +17,9 @@ import { after, asError, done, type Outcome, retry } from "#kube/outcome.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
 import { jsonEqual } from "#util/json.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import { nextTime } from "#workflows/schedule.ts";
-import { buildRun, type Decision, decide, type Entry } from "./decide.ts";
+import { localTime, nextTime } from "#workflows/schedule.ts";
+import { type Entry, firstOpenTime } from "#workflows/scheduled-run.ts";
+import { buildRun, type Decision, decide } from "./decide.ts";
 import { observeSchedules } from "./observed.ts";
 import { progressStatus, scheduleStatus } from "./status.ts";
 
@@ -104,7 +104,7 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
       const metadata = { uid: run.metadata.uid, annotations: replacedAnnotation(run, now) };
       await orNothing(client.of(workflowRuns).patch(run.metadata, { metadata }));
     }
-    if (decision.start !== undefined) await create(workflow, buildRun(entry, decision.start));
+    if (decision.start !== undefined) await create(entry, decision.start);
     return decision;
   }
 
@@ -125,15 +125,20 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
     informers.workflows.noteWrite(written, workflow.metadata.resourceVersion);
   }
 
-  async function create(workflow: Workflow, run: New<WorkflowRun>): Promise<void> {
+  async function create(entry: Entry, time: number): Promise<void> {
+    const { workflow, index, spec } = entry;
     try {
-      informers.workflowRuns.noteWrite(await client.of(workflowRuns).create(run));
+      informers.workflowRuns.noteWrite(await client.of(workflowRuns).create(buildRun(entry, time)));
     } catch (error) {
       if (isAlreadyExists(error)) return;
       const message = `could not create the WorkflowRun for on.schedule: ${asError(error).message}`;
       recordEvent(recorder, workflows, workflow, { type: "Warning", reason: "ChildRefused", message });
       throw error;
     }
+    const first = firstOpenTime(entry) ?? time;
+    if (first >= time) return;
+    const message = `on.schedule[${index}] started no run from ${localTime(spec, first)} until ${localTime(spec, time)}`;
+    recordEvent(recorder, workflows, workflow, { type: "Warning", reason: "MissedSchedule", message });
   }
 
   return controller;

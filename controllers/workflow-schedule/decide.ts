@@ -5,26 +5,26 @@ import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
-import { labelValue, scheduledRunName } from "#api/names.ts";
+import { labelValue } from "#api/names.ts";
 import { replacedAt } from "#api/replaced-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { parseTime } from "#util/time.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
 import { dueTime } from "#workflows/schedule.ts";
-import type { EntryStatus } from "./observed.ts";
+import {
+  type Entry,
+  type EntryStatus,
+  handledUntil,
+  recordedEntries,
+  runName,
+  runSpec,
+} from "#workflows/scheduled-run.ts";
 
 /** How long a new run waits for the cleanup of a replaced run. A cleanup that hangs must not block the schedule. */
 const maxCleanupWaitMs = 300_000;
 
 /** The API server can commit a create request this long after it was sent. That would recreate a run that was deleted. */
 const minLifetimeMs = 60_000;
-
-export interface Entry {
-  readonly workflow: Workflow;
-  readonly index: number;
-  readonly spec: Schedule;
-  readonly status: EntryStatus;
-}
 
 export interface Decision {
   /** The scheduled time to start a run for. The run's name is derived from it, so the run cannot be created twice. */
@@ -42,10 +42,8 @@ export function decide(entry: Entry, runs: readonly WorkflowRun[], now: number):
   const own = runs.filter((run) => belongsTo(entry.status, run));
   const time = pendingTime(entry, own, now);
   const name = time === undefined ? undefined : runName(entry, time);
-  // Until the status records the time, only the runs show that it has started or has replaced another run.
-  const isNeeded = (run: WorkflowRun) => time !== undefined && (run.metadata.name === name || wasReplaced(run));
   const expired = expiredRuns(entry.spec, own);
-  const remove = expired.filter((run) => !isNeeded(run) && now >= createdAt(run) + minLifetimeMs);
+  const remove = expired.filter((run) => !isEvidence(entry, time, run) && now >= createdAt(run) + minLifetimeMs);
   const decision = { stop: [], remove, isWaiting: remove.length < expired.length };
   if (time === undefined) return decision;
   const blocking = own.some((run) => run.metadata.name === name) ? [] : blockingRuns(entry.spec, own, now);
@@ -57,7 +55,6 @@ export function decide(entry: Entry, runs: readonly WorkflowRun[], now: number):
 /** Builds the entry's run for a scheduled time. */
 export function buildRun(entry: Entry, time: number): New<WorkflowRun> {
   const { name, namespace = "" } = entry.workflow.metadata;
-  const { inputs } = entry.spec;
   return {
     metadata: {
       name: runName(entry, time),
@@ -69,13 +66,24 @@ export function buildRun(entry: Entry, time: number): New<WorkflowRun> {
         [labels.scheduleId]: entry.status.id,
       },
     },
-    spec: { workflowRef: { name }, ...(inputs && { inputs }) },
+    spec: runSpec(entry, time),
   };
 }
 
-/** Release 0.2.0 derived the name from the index. The same name prevents a second run during an upgrade or a rollback. */
-const runName = ({ workflow, status }: Entry, time: number): string =>
-  scheduledRunName(workflow.metadata.name, status.initialIndex ?? status.id, time);
+/** Whether a TTL or a retention must keep a finished run for now, so that its time neither starts twice nor is lost. */
+export function isNeededBySchedule(workflow: Workflow | undefined, run: WorkflowRun, now: number): boolean {
+  const { [labels.schedule]: index, [labels.backfill]: backfill } = run.metadata.labels ?? {};
+  if (workflow === undefined || (index ?? backfill) === undefined) return false;
+  const entries = recordedEntries(workflow);
+  if (entries === undefined || now < createdAt(run) + minLifetimeMs) return true;
+  return entries.some(
+    (entry) => belongsTo(entry.status, run) && isEvidence(entry, pendingTime(entry, [run], now), run),
+  );
+}
+
+/** Until the status records a time, only the runs show that the time has started or has replaced another run. */
+const isEvidence = (entry: Entry, time: number | undefined, run: WorkflowRun): boolean =>
+  time !== undefined && (run.metadata.name === runName(entry, time) || wasReplaced(run));
 
 function belongsTo({ id, initialIndex }: EntryStatus, { metadata }: WorkflowRun): boolean {
   const { [labels.scheduleId]: runId, [labels.schedule]: index } = metadata.labels ?? {};
@@ -83,9 +91,10 @@ function belongsTo({ id, initialIndex }: EntryStatus, { metadata }: WorkflowRun)
 }
 
 /** Returns the latest scheduled time that still needs a run. */
-function pendingTime({ spec, status }: Entry, own: readonly WorkflowRun[], now: number): number | undefined {
+function pendingTime(entry: Entry, own: readonly WorkflowRun[], now: number): number | undefined {
+  const { spec } = entry;
   if (spec.suspend) return undefined;
-  const since = Math.max(parseTime(status.since) ?? now, parseTime(status.lastScheduleTime) ?? 0);
+  const since = handledUntil(entry);
   // A time that has stopped the previous run has met its deadline.
   const hasReplaced = own.some((run) => dueTime(spec, since, replacedAt(run) ?? since) !== undefined);
   return dueTime(hasReplaced ? { ...spec, startingDeadlineSeconds: Number.POSITIVE_INFINITY } : spec, since, now);

@@ -1,11 +1,11 @@
 /** Maintains `status.schedules`, which records the identity and the progress of each `on.schedule` entry. */
+
 import type { ObservedSchedule, Workflow } from "#api/kinds/workflow.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import type { FieldError } from "#workflows/field-error.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
+import type { EntryStatus } from "#workflows/scheduled-run.ts";
 import { type Fingerprint, findPredecessors, fingerprintOf, newId } from "./identity.ts";
-
-export type EntryStatus = ObservedSchedule & { readonly id: string };
 
 /**
  * Returns `status.schedules` for the current spec, in the order of its entries.

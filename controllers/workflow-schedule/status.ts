@@ -3,8 +3,9 @@ import type { Workflow, WorkflowSpec, WorkflowStatus } from "#api/kinds/workflow
 import { clip } from "#util/text.ts";
 import { timestamp } from "#util/time.ts";
 import { plainTriggers, type Schedule } from "#workflows/plain/triggers.ts";
+import type { Entry } from "#workflows/scheduled-run.ts";
 import { upcomingTimes } from "#workflows/upcoming.ts";
-import type { Decision, Entry } from "./decide.ts";
+import type { Decision } from "./decide.ts";
 import { latestTime } from "./observed.ts";
 
 /**

@@ -26,6 +26,7 @@ test("a Run without a workspace has separate directories for its work and the ag
     outputs: "/workspace/.kruntimes/runs/u1/2/outputs",
     artifacts: "/workspace/.kruntimes/runs/u1/2/artifacts",
     cache: "/workspace/.kruntimes/runs/u1/2/cache",
+    identity: "/workspace/.kruntimes/runs/u1/2/identity",
     inputs: "/workspace/.kruntimes/runs/u1/2/inputs",
     summary: "/workspace/.kruntimes/runs/u1/2/summary.md",
     tmp: "/workspace/.kruntimes/runs/u1/2/tmp",

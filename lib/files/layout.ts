@@ -50,6 +50,8 @@ export interface RunLayout {
   readonly inputs: string;
   /** KRUNTIME_CACHE_DIR. */
   readonly cache: string;
+  /** KRUNTIME_IDENTITY_DIR. */
+  readonly identity: string;
   /** TMPDIR. */
   readonly tmp: string;
   /** HOME. */
@@ -105,6 +107,7 @@ export function runLayout(root: string, run: RunIdentity): RunLayout {
     artifacts: `${attemptDirectory}/artifacts`,
     inputs: `${attemptDirectory}/inputs`,
     cache: `${attemptDirectory}/cache`,
+    identity: `${attemptDirectory}/identity`,
     tmp: `${attemptDirectory}/tmp`,
     home: workspace?.home ?? `${runDirectory}/home`,
     staged: workspace?.staged ?? `${runDirectory}/staged`,

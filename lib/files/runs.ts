@@ -99,7 +99,11 @@ export async function* listRuns(files: Files): AsyncGenerator<string> {
  *
  * @throws FilesError `Unsafe` or `WrongKind` if the file was replaced by something that is not a regular file
  */
-export async function readOutputsFile(files: Files, layout: RunLayout, maxBytes: number): Promise<Uint8Array> {
+export async function readOutputsFile(
+  files: Files,
+  layout: Pick<RunLayout, "outputs">,
+  maxBytes: number,
+): Promise<Uint8Array> {
   try {
     return await files.readFile(layout.outputs, maxBytes);
   } catch (error) {

@@ -77,6 +77,19 @@ export async function prepareWorkspace(
   }
 }
 
+/** Fills the workspace, unless that has already succeeded. The marker is written last, so the next call repairs a crash. */
+export async function restoreWorkspace(
+  files: Files,
+  layout: WorkspaceLayout,
+  uid: string,
+  unpack: () => Promise<void>,
+): Promise<void> {
+  if ((await readMarker(files, layout.uidMarker)) === uid) return;
+  await removeWorkspace(files, layout);
+  await unpack();
+  await writeMarker(files, layout, uid);
+}
+
 /** Removes this workspace's directory and the agent's files next to it. It is not an error if they are already removed. */
 export async function removeWorkspace(files: Files, layout: WorkspaceLayout): Promise<void> {
   await files.remove(layout.directory);

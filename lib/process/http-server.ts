@@ -21,6 +21,13 @@ export interface HttpRequest {
   readonly signal: AbortSignal;
 }
 
+/** A request with the exact bytes of its body. */
+export interface RawHttpRequest extends Pick<IncomingMessage, "method" | "headers"> {
+  /** Without the query. */
+  readonly path: string;
+  readonly body: Buffer;
+}
+
 export interface HttpAnswer {
   readonly status: number;
   /** Default `text/plain; charset=utf-8`. */
@@ -35,6 +42,8 @@ export type Routes = Readonly<Record<string, (request: HttpRequest) => HttpAnswe
 
 export interface ServeOptions {
   readonly routes: Routes;
+  /** Handles the requests that match no route. By default, they get a 404. */
+  readonly fallback?: (request: RawHttpRequest) => Promise<HttpAnswer>;
   readonly logger: Logger;
   /** 0 selects a free port. */
   readonly port: number;
@@ -105,17 +114,20 @@ export async function serveHttp(options: ServeOptions): Promise<RetiringServer> 
   async function answerTo(request: IncomingMessage, response: ServerResponse): Promise<HttpAnswer> {
     const path = (request.url ?? "/").split("?")[0] ?? "/";
     const route = routes[`${request.method} ${path}`];
-    if (route === undefined) {
+    const gone = new AbortController();
+    const handle = route
+      ? ({ body }: RawHttpRequest) => route({ path, body: body.toString("utf8"), signal: gone.signal })
+      : options.fallback;
+    if (handle === undefined) {
       request.resume();
       return { status: 404, body: `not found; available routes: ${Object.keys(routes).join(", ")}\n` };
     }
-    const gone = new AbortController();
     response.on("close", () => gone.abort("closed")); // without a reason it would build an exception each time
     const share = bodyBudget.open();
     response.on("close", share.free);
     const body = await readBody(request, maxBodyBytes, share);
     protect(response);
-    return route({ path, body, signal: gone.signal });
+    return handle({ method: request.method, path, headers: request.headers, body });
   }
 
   const served = await serving(server, {
@@ -153,7 +165,7 @@ const budgetExhausted = () =>
     retryAfter: 1,
   });
 
-async function readBody(request: IncomingMessage, maxBytes: number, share: BodyShare): Promise<string> {
+async function readBody(request: IncomingMessage, maxBytes: number, share: BodyShare): Promise<Buffer> {
   if (Number(request.headers["content-length"] ?? 0) > maxBytes) throw tooLarge(maxBytes);
   const chunks: Buffer[] = [];
   let size = 0;
@@ -164,7 +176,7 @@ async function readBody(request: IncomingMessage, maxBytes: number, share: BodyS
     if (!share.grow(chunk.length)) throw budgetExhausted();
     chunks.push(chunk);
   }
-  return Buffer.concat(chunks).toString("utf8");
+  return Buffer.concat(chunks);
 }
 
 /** @param last whether to close the connection after this response */

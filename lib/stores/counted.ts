@@ -1,4 +1,4 @@
-import { type Store, StoreUnavailableError } from "./port.ts";
+import { type CacheStore, type Store, StoreUnavailableError } from "./port.ts";
 
 /** Counts the failed or rejected store calls, by operation. */
 export type StoreErrors = Record<"put" | "open" | "delete" | "log", number>;
@@ -10,6 +10,11 @@ export function countedStore(store: Store, errors: StoreErrors): Store {
       if (error instanceof StoreUnavailableError) errors[what]++;
       throw error;
     });
+  const countedObjects = (objects: CacheStore): CacheStore => ({
+    ...objects,
+    put: (...args) => counted("put", objects.put(...args)),
+    open: (name) => counted("open", objects.open(name)),
+  });
   return {
     driver: store.driver,
     owner: store.owner,
@@ -20,11 +25,8 @@ export function countedStore(store: Store, errors: StoreErrors): Store {
     list: () => store.list(),
     delete: (runUid) => counted("delete", store.delete(runUid)),
     abandonUploads: async (before) => store.abandonUploads?.(before),
-    caches: {
-      ...store.caches,
-      put: (...args) => counted("put", store.caches.put(...args)),
-      open: (name) => counted("open", store.caches.open(name)),
-    },
+    caches: countedObjects(store.caches),
+    workspaces: countedObjects(store.workspaces),
     logs: { ...store.logs, put: (...args) => counted("log", store.logs.put(...args)) },
   };
 }

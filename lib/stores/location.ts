@@ -22,15 +22,16 @@ export const logsPath = (runUid: string): string => `${runPath(runUid)}/logs`;
 export const logPath = ({ runUid, attempt }: LogTarget): string => `${logsPath(runUid)}/${attempt}.jsonl.gz`;
 
 /**
- * The directory of an owner's caches. It is in `runs/`, because bucket policies allow only that prefix. Its name is not a valid UID,
+ * The directory of an owner's caches or saved workspaces. It is in `runs/`, because bucket policies allow only that prefix. Its name is not a valid UID,
  * so the sweep of every release skips it.
  */
-export const cachesPath = (owner: StoreOwner): string => `runs/_caches-${sha256(encodeOwner(owner)).slice(0, 32)}`;
+export const cachesPath = (owner: StoreOwner, area: "caches" | "workspaces" = "caches"): string =>
+  `runs/_${area}-${sha256(encodeOwner(owner)).slice(0, 32)}`;
 
-export function cachePath(owner: StoreOwner, name: string): string {
+export function objectPath(directory: string, name: string): string {
   const violation = checkArtifactName(name);
   if (violation !== undefined) throw new ArtifactInvalidError(violation.message);
-  return `${cachesPath(owner)}/${name}`;
+  return `${directory}/${name}`;
 }
 
 /** The directory of everything that is stored for a Run. */

@@ -41,7 +41,7 @@ export interface LogStore {
 }
 
 /**
- * Stores the objects that make up the caches of this cluster and namespace. They belong to no Run. A name can have 200 bytes,
+ * Stores the objects that make up the caches or the saved workspaces of this cluster and namespace. They belong to no Run. A name can have 200 bytes,
  * because versitygw cannot replace an object whose name is close to the file system's limit.
  */
 export interface CacheStore {
@@ -66,6 +66,8 @@ export interface CacheObject {
 export interface Store extends ArtifactStore {
   readonly logs: LogStore;
   readonly caches: CacheStore;
+  /** The archives of saved workspaces. No reference to an artifact can reach them. */
+  readonly workspaces: CacheStore;
 }
 
 export interface LogTarget {

@@ -117,7 +117,7 @@ export const jobWorkflowMachine = setup({
     ...childGuards,
     ...needsGuards,
     ...queueGuards,
-    /** `retry` allows another attempt, and the work was not rejected, stopped or replaced. */
+    /** `retry` allows another attempt for every failure in the child, and the work was not rejected, stopped or replaced. */
     hasAttemptsLeft: ({ context }, end: updates.RetryFacts) => hasAttemptsLeft(context.status, end),
     /** The status already reports the missing Runtime. */
     isAlreadyReported: ({ context }) => context.status.reason === "RuntimeNotFound",

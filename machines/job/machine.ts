@@ -7,6 +7,7 @@ import { followsSteps, withCause } from "../work/chain.ts";
 import { pausesCleanup } from "../work/cleanup.ts";
 import { failsToStart } from "../work/start.ts";
 import { endsQueued, unlessCleanupJob } from "./cancel.ts";
+import { leavesPod, movesBetweenSteps, savesAtGate, staysOnPod } from "./move.ts";
 import { repeat, repeatStopped } from "./retry.ts";
 import { jobSetup } from "./setup.ts";
 import { awaitsGroup, awaitsNeeds, awaitsSlot, failsByIf, finished, skipsByIf } from "./start.ts";
@@ -44,19 +45,28 @@ export const jobMachine = jobSetup.createMachine({
           description: "The job lets the started jobs finish first. It has no workspace yet.",
           meta: { writer: "controller" },
         },
-        CANNOT_START: failsToStart(updates.close),
-        INPUTS_RESOLVED: {
-          target: "Queued",
-          actions: [write(updates.ready), "createWorkspace"],
-          description:
-            "The job's dependencies are satisfied. Its steps are added to the status, and its workspace is created.",
-          meta: { writer: "controller" },
-        },
+        CANNOT_START: failsToStart(updates.end),
+        INPUTS_RESOLVED: [
+          {
+            guard: "keptStepsLeftFiles",
+            target: "Queued",
+            description:
+              "The job continues from its failed step. No workspace is created, so the job fails if its files no longer exist.",
+            meta: { writer: "controller" },
+          },
+          {
+            target: "Queued",
+            actions: [write(updates.ready), "createWorkspace"],
+            description:
+              "The job's dependencies are satisfied. Its steps are added to the status, and its workspace is created.",
+            meta: { writer: "controller" },
+          },
+        ],
       },
     },
     Queued: {
       description:
-        "The job is ready. It is waiting for a free slot under spec.parallelism, or for the start time of its next attempt. Its workspace exists or is being created.",
+        "The job is ready. It is waiting for a free slot under spec.parallelism, or for the start time of its next attempt. Its workspace is created at most a minute before that time.",
       on: {
         CANCEL: endsQueued,
         ...whileQueued,
@@ -122,6 +132,8 @@ export const jobMachine = jobSetup.createMachine({
           steps.WORKSPACE_LOST,
         ],
         ...whileRunning,
+        SAVE_PROBLEM: staysOnPod,
+        ...movesBetweenSteps,
       },
     },
     Suspended: {
@@ -155,6 +167,9 @@ export const jobMachine = jobSetup.createMachine({
             "The workspace was lost, and a step after the gate needs its files. The job stops waiting for approval.",
           meta: { writer: "controller", reason: "WorkspaceLost" },
         },
+        SAVE_PROBLEM: staysOnPod,
+        WORKSPACE_SAVED: leavesPod,
+        GATE_WAITING: savesAtGate,
       },
     },
     Stopping: {
@@ -196,6 +211,7 @@ export const jobMachine = jobSetup.createMachine({
           },
         ],
         SUSPENSION_SEEN: pausesCleanup<updates.JobFields>(),
+        ...movesBetweenSteps,
       },
     },
     ...withParent("Finished", finished, {

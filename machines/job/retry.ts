@@ -1,8 +1,8 @@
 /** The status updates that repeat a failed attempt of a job. */
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import type { Reason } from "#api/reasons.ts";
-import { backoffAfter } from "#api/runs.ts";
-import { timestamp } from "#util/time.ts";
+import { backoffAfter, defaultMaxBackoffMs } from "#api/runs.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { step } from "../lib/settle.ts";
 import { clip, firstLine } from "../lib/text.ts";
 import { restoreStep, stepMachine, stepStatus } from "../step/machine.ts";
@@ -14,20 +14,24 @@ import { attemptsMade, attemptsOf, type End, type JobFields, type RetryFacts, ty
 /** Restarts the job from its first step in a new workspace. The previous attempt is kept only in the history. */
 export function repeat(fields: JobFields, event: Why<Reason> & RetryFacts): JobFields {
   const { reason, message, retry = { attempts: 1, backoffMs: 0 }, now } = event;
-  const policy = { maxAttempts: retry.attempts, backoffMs: retry.backoffMs, reasons: [] };
   const { collision: _collision, artifacts: _artifacts, workflowRunName: _child, batchName: _batch, ...kept } = fields;
-  const ended = { attempt: 1, ...withStart(kept, event) };
+  const { savedFiles: _files, moves: _moves, cannotMove: _problem, ...unmoved } = kept;
+  const ended = { attempt: 1, ...withStart(unmoved, event) };
   const { startTime: _start, stopTime: _time, pauseTime: _pause, attempt, steps, ...rest } = ended;
   return {
     ...rest,
     attempt: attempt + 1,
     attempts: attemptsOf({ ...ended, reason, completionTime: timestamp(now) }, "Failed"),
-    nextAttemptTime: timestamp(now + backoffAfter(policy, attemptsMade(fields))),
+    nextAttemptTime: timestamp(now + backoffAfter(retry, attemptsMade(fields))),
     reason: "BackingOff" satisfies Reason,
     message: clip(`attempt ${attempt} failed (${reason}: ${firstLine(message)})`),
     ...(steps !== undefined && { steps: steps.map((status) => resetStep(status, event)) }),
   };
 }
+
+/** Returns when the job's workspace may be created. A workspace holds a Pod, so it is not created early in a long backoff. */
+export const workspaceDueTime = ({ nextAttemptTime }: JobFields): number =>
+  (parseTime(nextAttemptTime) ?? 0) - defaultMaxBackoffMs;
 
 /** Restarts a job that has stopped, for the reason that made it stop. */
 export function repeatStopped(fields: JobFields, event: End & RetryFacts): JobFields {

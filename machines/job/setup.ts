@@ -6,6 +6,7 @@ import { hasNamesLeft } from "../step/status.ts";
 import { type ChainEvent, chainGuards, hasFailed, hasStopped, type StepsFinished } from "../work/chain.ts";
 import { type CleanupFacts, cleanupGuards, type SuspensionEvent } from "../work/cleanup.ts";
 import { hasStepToStart, isActive, noStepEnded } from "../work/derive.ts";
+import { type MoveEvent, moveGuards } from "./move.ts";
 import {
   type CommonJobEvent,
   hasAttemptsLeft,
@@ -33,6 +34,7 @@ export type JobEvent =
   /** The steps as their statecharts left them, and the artifacts of the child Runs that succeeded since the last event. */
   | { type: "STEPS"; steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }
   | ChainEvent
+  | MoveEvent
   | SuspensionEvent
   /** Its workspace was lost before any step was claimed. */
   | { type: "EMPTY_WORKSPACE_LOST"; message: string; now: number }
@@ -56,13 +58,16 @@ export type JobEvent =
 /** The workspace name is derived from the WorkflowRun UID, job, attempt and collision (`jobWorkspaceName`). */
 export type JobEffect =
   /** Create the workspace for this attempt. An existing workspace with the right owner reference is reused. */
-  { type: "createWorkspace"; attempt: number; collision: number };
+  | { type: "createWorkspace"; attempt: number; collision: number }
+  /** Set `spec.save` in the job's workspace. */
+  | { type: "saveWorkspace" };
 
 /** The events, effects and guards of the job statechart. */
 export const jobSetup = setup({
   types: {} as StoredTypes<updates.JobFields, JobEvent, JobEffect | JoinGroup>,
   actions: {
     joinGroup: emit({ type: "joinGroup" }),
+    saveWorkspace: emit({ type: "saveWorkspace" }),
     createWorkspace: emit(({ context }) => ({
       type: "createWorkspace" as const,
       attempt: context.status.attempt ?? 1,
@@ -72,6 +77,7 @@ export const jobSetup = setup({
   guards: {
     ...chainGuards,
     ...cleanupGuards,
+    ...moveGuards,
     ...needsGuards,
     ...queueGuards,
     /** At least 56 started jobs are waiting instead of executing, and the job has no concurrency group that it would block. */
@@ -88,13 +94,14 @@ export const jobSetup = setup({
       hasStopped(context.status, end) && updates.isCancelReason(context.status.reason),
     /** The run, or a run that called it, is suspended. */
     runIsSuspended: (_, { isSuspended }: { isSuspended: boolean }) => isSuspended,
-    /** A step or an output has failed, `retry` allows another attempt, and nobody rejected or stopped the work. */
+    /** A step or an output has failed, `retry` allows another attempt for this cause, and nobody rejected or stopped the work. */
     failedWithAttemptsLeft: ({ context }, end: StepsFinished) =>
       hasFailed(context.status, end) && hasAttemptsLeft(context.status, end),
-    /** The next step needs the lost files, `retry` allows another attempt, and nobody rejected or stopped the work. */
+    /** The next step needs the lost files, `retry` allows another attempt for this cause, and nobody rejected or stopped the work. */
     blockedWithAttemptsLeft: ({ context }, end: updates.RetryFacts) =>
-      hasStepToStart(context.status.steps ?? []) && hasAttemptsLeft(context.status, end),
-    /** No step is active or may still clean up, `retry` allows another attempt, and nobody rejected or stopped the work. */
+      hasStepToStart(context.status.steps ?? []) &&
+      hasAttemptsLeft({ ...context.status, reason: "WorkspaceLost" }, end),
+    /** No step is active or may still clean up, `retry` allows another attempt for this cause, and nobody rejected or stopped the work. */
     stoppedWithAttemptsLeft: ({ context }, end: CleanupFacts & updates.RetryFacts) =>
       hasStopped(context.status, end) && hasAttemptsLeft(context.status, end),
     /** The job's own steps have not begun. A service that crashes later has time to recover. */
@@ -102,6 +109,8 @@ export const jobSetup = setup({
     /** The job's own steps have not begun, but a step is waiting for the Pod or is setting up the services. */
     failedAtStartOfStep: ({ context }, { duringOwnSteps }: { duringOwnSteps?: boolean }) =>
       !duringOwnSteps && (context.status.steps ?? []).some(isActive),
+    /** A Retry from the failed step has kept steps whose files are in the existing workspace. */
+    keptStepsLeftFiles: ({ context }) => !noStepEnded(context.status.steps ?? []),
     /** A step has yet to start. */
     aStepIsWaiting: ({ context }) => (context.status.steps ?? []).some(({ phase }) => phase === "Waiting"),
     /** Only skipped steps have ended, so no files can be lost. */
@@ -111,8 +120,6 @@ export const jobSetup = setup({
       noStepEnded(context.status.steps ?? []) && (context.status.steps ?? []).some(isActive),
     /** No step has ended, and not every name has been tried. */
     canReplaceWorkspace: ({ context }) => noStepEnded(context.status.steps ?? []) && hasNamesLeft(context.status),
-    /** Not every name has been tried. */
-    hasNamesLeft: ({ context }) => hasNamesLeft(context.status),
   },
 });
 

@@ -1,10 +1,11 @@
 /** Decides when a job of any kind starts, is skipped or is retried. */
 
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { selectsFailure } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { write } from "../lib/write.ts";
 import type { CannotStartReason } from "../step/status.ts";
-import { wasInterrupted } from "../work/derive.ts";
+import { firstFailure, wasInterrupted } from "../work/derive.ts";
 import { facts, type IfResult, ifGuards } from "../work/start.ts";
 import { type CancelFacts, cancelGuards, queuedCancelGuards, skipsWaiting } from "./cancel.ts";
 import * as updates from "./status.ts";
@@ -71,10 +72,12 @@ export function hasFreeSlot({ jobs, instances, isSuspended, isAboutToEnd }: Slot
   );
 }
 
-/** Whether `retry` allows another attempt, and the work was not rejected, stopped or replaced. */
-export function hasAttemptsLeft(status: updates.JobFields, { retry, isEnding, noRetry }: updates.RetryFacts): boolean {
-  if (isEnding || noRetry || wasInterrupted(status)) return false;
-  return retry !== undefined && updates.attemptsMade(status) < retry.attempts;
+/** Whether `retry` selects the failure and allows another attempt, and the work was not rejected, stopped or replaced. */
+export function hasAttemptsLeft(status: updates.JobFields, end: updates.RetryFacts): boolean {
+  const { retry, isEnding, noRetry, childFailures = [] } = end;
+  if (retry === undefined || isEnding || noRetry || wasInterrupted(status)) return false;
+  const failures = childFailures.length > 0 ? childFailures : [firstFailure(status)];
+  return updates.attemptsMade(status) < retry.attempts && failures.every((failure) => selectsFailure(retry, failure));
 }
 
 export const needsGuards = {
@@ -100,13 +103,13 @@ function leaveOut(
   fields: updates.JobFields,
   event: { notSelected?: string; leftOut?: string; now: number },
 ): updates.JobFields {
-  return updates.close(fields, { reason: "LeftOut", message: `${event.notSelected ?? event.leftOut}`, now: event.now });
+  return updates.end(fields, { reason: "LeftOut", message: `${event.notSelected ?? event.leftOut}`, now: event.now });
 }
 
 function skipAfterNeed(fields: updates.JobFields, event: JobIf): updates.JobFields {
   const need = firstUnsuccessful(event);
   const message = `it depends on job ${need?.id}, which ended as ${need?.phase}`;
-  return updates.close(fields, { reason: "NeedsNotSucceeded", message, now: event.now });
+  return updates.end(fields, { reason: "NeedsNotSucceeded", message, now: event.now });
 }
 
 /** The branches of IF_EVALUATED that skip the job. */
@@ -121,7 +124,7 @@ export const skipsByIf = [
   {
     guard: { type: "ifIsFalse", params: facts<JobIf> },
     target: "Skipped",
-    actions: write(updates.close, { reason: "ConditionNotMet" }),
+    actions: write(updates.end, { reason: "ConditionNotMet" }),
     description: "The `if` condition is false.",
     meta: { writer: "controller", reason: "ConditionNotMet" },
   },
@@ -137,7 +140,7 @@ export const skipsByIf = [
 export const failsByIf = {
   guard: { type: "ifIsInvalid", params: facts<JobIf> },
   target: "Failed",
-  actions: write(updates.close, { reason: "ExpressionFailed" }),
+  actions: write(updates.end, { reason: "ExpressionFailed" }),
   description: "The `if` condition cannot be evaluated.",
   meta: { writer: "controller", reason: "ExpressionFailed" },
 } as const;
@@ -183,7 +186,7 @@ export const finished = {
       target: "Waiting",
       actions: write(updates.reopen),
       description:
-        "A Retry WorkflowAction selected the job. The attempt moves to the job's history, and the next attempt starts with new steps.",
+        "A Retry WorkflowAction selected the job. The attempt moves to the job's history, and the next attempt starts with new steps. With `fromFailedStep`, the job keeps its workspace and the steps before the failed step.",
       meta: { writer: "controller", reopens: true },
     },
   },

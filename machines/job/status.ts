@@ -10,6 +10,7 @@ import {
   type StepStatus,
 } from "#api/kinds/workflow-run.ts";
 import type { Reason } from "#api/reasons.ts";
+import type { FailureCause, RetryRules } from "#api/runs.ts";
 import { jsonEqual } from "#util/json.ts";
 import { timestamp } from "#util/time.ts";
 import { step } from "../lib/settle.ts";
@@ -62,9 +63,9 @@ interface Steps {
   readonly artifacts?: readonly ArtifactRef[];
 }
 
-/** Lists the steps of the first attempt. */
+/** Lists the steps of the attempt, unless a Retry has already listed them. */
 export function ready(fields: JobFields, { steps }: { steps: readonly string[] }): JobFields {
-  return { ...fields, attempt: fields.attempt ?? 1, steps: steps.map(newStep) };
+  return { ...fields, attempt: fields.attempt ?? 1, steps: fields.steps ?? steps.map(newStep) };
 }
 
 export function start(fields: JobFields, { now }: { now: number }): JobFields {
@@ -84,7 +85,9 @@ export function expand(
 /** The facts that determine whether a failed attempt is repeated. */
 export interface RetryFacts extends Pick<End, "noRetry"> {
   /** The job's `retry` setting. */
-  readonly retry?: { readonly attempts: number; readonly backoffMs: number };
+  readonly retry?: RetryRules & { readonly attempts: number };
+  /** The causes of the failed jobs in a called Workflow, at every depth. */
+  readonly childFailures?: readonly FailureCause[];
   /** The job is being asked to stop. */
   readonly isEnding?: boolean;
   /** The steps that are gates or use an Action. A step's status does not record its kind. */
@@ -103,16 +106,33 @@ export interface Reopening {
   readonly matrixAttempt?: number;
   /** Set if the job continues its Batch, instead of creating a new one. */
   readonly batch?: NonNullable<JobFields["opened"]>["batch"];
+  /** Set if the job continues from its failed step. */
+  readonly continuation?: Continuation | undefined;
+}
+
+export interface Continuation {
+  readonly workspace: string;
+  /** The kept steps, followed by the steps that are waiting again. */
+  readonly steps: StepStatus[];
 }
 
 /** Resets a finished job for a retried run, and keeps the history of its attempts. A job that never started adds no history. */
-export function reopen(fields: JobFields, { endedAs, runAttempt, matrixAttempt, batch }: Reopening): JobFields {
-  const { attempt, matrix, former } = fields;
-  const opened = { runAttempt, attempt: Math.max((attempt ?? 0) + 1, matrixAttempt ?? 0), ...(batch && { batch }) };
+export function reopen(
+  fields: JobFields,
+  { endedAs, runAttempt, matrixAttempt, batch, continuation }: Reopening,
+): JobFields {
+  const { attempt, matrix, former, artifacts } = fields;
+  const opened = {
+    runAttempt,
+    attempt: Math.max((attempt ?? 0) + 1, matrixAttempt ?? 0),
+    ...(batch && { batch }),
+    ...(continuation && { workspace: continuation.workspace }),
+  };
   const history = attemptsOf(fields, endedAs);
   return {
     ...((attempt ?? matrixAttempt) !== undefined && { attempt: opened.attempt }),
     opened,
+    ...(continuation && { steps: continuation.steps, ...(artifacts && { artifacts }) }),
     ...(history.length > 0 && { attempts: history }),
     ...(former !== undefined && { former }),
     ...(matrix !== undefined && { matrix }),

@@ -35,18 +35,25 @@ const failAsRejected = {
   meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
 } as const;
 
-/** Transitions for a queued job whose workspace is lost, missing, rejected or owned by another object. No files exist yet. */
+/** Transitions for a queued job whose workspace is lost, missing, rejected or owned by another object, and has no files yet. */
 export const whileQueued = jobSetup.createStateConfig({
   on: {
-    EMPTY_WORKSPACE_LOST: [{ guard: "hasNamesLeft", ...replaceLost }, failAsLost],
+    EMPTY_WORKSPACE_LOST: [
+      { guard: "canReplaceWorkspace", ...replaceLost },
+      { guard: "noStepEnded", ...failAsLost },
+    ],
     WORKSPACE_MISSING: {
+      guard: "noStepEnded",
       actions: "createWorkspace",
       description:
         "The workspace was requested but does not exist. The controller creates it, or recreates it if it was deleted.",
       meta: { writer: "controller" },
     },
-    NAME_TAKEN: [{ guard: "hasNamesLeft", ...tryNextName }, failWithoutName],
-    WORKSPACE_REFUSED: failAsRejected,
+    NAME_TAKEN: [
+      { guard: "canReplaceWorkspace", ...tryNextName },
+      { guard: "noStepEnded", ...failWithoutName },
+    ],
+    WORKSPACE_REFUSED: { guard: "noStepEnded", ...failAsRejected },
   },
 }).on;
 

@@ -13,6 +13,8 @@ export interface TransitionMeta {
   readonly reason?: Reason | readonly Reason[];
   /** Leaves a terminal state and raises `attempt`. For a step, the job's `attempt` is raised. */
   readonly reopens?: true;
+  /** The history lists the transition although it stays in its state. */
+  readonly inHistory?: true;
 }
 
 /** The `types` of a statechart's `setup`. */

@@ -20,7 +20,7 @@ export interface Settled<M extends AnyStateMachine> {
   readonly effects: readonly EmittedFrom<M>[];
   /** Whether the status differs from the restored status. If `false`, no write is needed. */
   readonly changed: boolean;
-  /** The changes of state, in order. Events that only update the context are not listed. */
+  /** The changes of state, in order. Events that only update the context are listed if their transition has `inHistory`. */
   readonly taken: readonly TakenTransition[];
 }
 
@@ -58,7 +58,8 @@ export function step<M extends AnyStateMachine>(
       if (type === "xstate.emit") effects.push((params as { event: EmittedFrom<M> }).event);
     },
   }) as SnapshotFrom<M>;
-  const taken = transitionBetween(machine, snapshot, next, (event as { readonly type: string }).type);
+  const taken =
+    next === snapshot ? [] : transitionBetween(machine, snapshot, next, (event as { readonly type: string }).type);
   return { snapshot: next, effects, changed: next !== snapshot, taken };
 }
 
@@ -68,9 +69,10 @@ function transitionBetween(
   { value: to }: { readonly value: unknown },
   event: string,
 ): TakenTransition[] {
-  if (from === to || typeof from !== "string" || typeof to !== "string") return [];
+  if (typeof from !== "string" || typeof to !== "string") return [];
   const branches = machine.states[from]?.transitions.get(event);
-  const meta: TransitionMeta | undefined = branches?.find(({ target }) => target?.[0]?.key === to)?.meta;
+  const meta: TransitionMeta | undefined = branches?.find(({ target }) => (target?.[0]?.key ?? from) === to)?.meta;
+  if (from === to && !meta?.inHistory) return [];
   return [{ from, to, event, ...(typeof meta?.writer === "string" && { writer: meta.writer }) }];
 }
 

@@ -5,10 +5,12 @@ import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import { isFatal, type PodProblem } from "./pod-problems.ts";
+import { discardSave, failSave, finishRestore, followsSave, requestSave, type SaveEvent, saveGuards } from "./save.ts";
 import * as updates from "./status.ts";
 
 /** The controller sends every event. `now` is milliseconds since the epoch. */
 export type PersistentWorkspaceEvent =
+  | SaveEvent
   /** There is no Pod to bind to. */
   | { type: "WAIT"; reason: updates.UnboundReason; message: string; now: number }
   /** A Pod is chosen. `finalizer` is true if the object already has the cleanup finalizer. */
@@ -48,6 +50,7 @@ export const persistentWorkspaceMachine = setup({
     removeFinalizer: emit({ type: "removeFinalizer" }),
   },
   guards: {
+    ...saveGuards,
     /**
      * The Pod is rejected permanently, or a container is misconfigured, has exited twice, has failed to pull its image for a
      * minute, or is not ready after 5 minutes.
@@ -76,7 +79,7 @@ export const persistentWorkspaceMachine = setup({
 }).createMachine({
   id: "persistent-workspace",
   description:
-    "A workspace is a directory on one Runtime Pod. It is bound only once, and its files are lost when that Pod is deleted.",
+    "A workspace is a directory on one Runtime Pod. It is bound only once, and its files are lost with that Pod unless they were saved.",
   context: { status: {} },
   initial: "Pending",
   states: {
@@ -126,6 +129,30 @@ export const persistentWorkspaceMachine = setup({
       description:
         "The workspace is bound to a Pod, which may or may not be ready. Runs that refer to the workspace run on that Pod.",
       on: {
+        RESTORED: {
+          actions: write(finishRestore),
+          description: "The agent has restored the files of `spec.restoreFrom`, so Runs can start.",
+          meta: { writer: "controller", reason: "Restored", inHistory: true },
+        },
+        RESTORE_FAILED: {
+          target: "Lost",
+          actions: [write(updates.lose, { reason: "RestoreFailed" }), "removeFinalizer"],
+          description: "The files could not be restored. No Run starts in an empty or partial workspace.",
+          meta: { writer: "controller", reason: "RestoreFailed" },
+        },
+        ...followsSave,
+        SAVE_NEEDED: {
+          guard: { type: "saveIsDue", params: ({ event }) => event },
+          actions: write(requestSave),
+          description: "New Runs wait, and the agent saves the files when the running Runs have finished.",
+          meta: { writer: "controller", reason: "Saving", inHistory: true },
+        },
+        SAVE_UNSUPPORTED: {
+          guard: { type: "saveProblemChanged", params: ({ event }) => event },
+          actions: write(failSave),
+          description: "The workspace cannot be saved on this Pod. The status reports the reason.",
+          meta: { writer: "controller", reason: "SaveFailed", inHistory: true },
+        },
         LOSE: {
           target: "Lost",
           actions: [write(updates.lose), "removeFinalizer"],
@@ -150,6 +177,12 @@ export const persistentWorkspaceMachine = setup({
           description:
             "The workspace has been unused for its TTL. The controller stops new Runs from using the workspace, and then deletes it.",
           meta: { writer: "controller", reason: "TTLExpired" },
+        },
+        SAVE_UNNEEDED: {
+          guard: { type: "canDiscardSave", params: ({ event }) => event },
+          actions: write(discardSave),
+          description: "The workspace stays on its Pod. Runs can change the files again, so the save is discarded.",
+          meta: { writer: "controller", inHistory: true },
         },
         USE: {
           guard: { type: "usersChanged", params: ({ event }) => event },
@@ -219,8 +252,9 @@ export const persistentWorkspaceMachine = setup({
     Lost: {
       tags: ["terminal"],
       description:
-        "The Pod and the workspace's files are lost. The workspace is never bound again, and is deleted once it has been unused for its TTL.",
+        "The Pod is lost, and so are any files that are not saved. The workspace is never bound again, and is deleted once it has been unused for its TTL.",
       on: {
+        ...followsSave,
         FINALIZER_LEFT: {
           actions: "removeFinalizer",
           description: "There are no files to remove, so the finalizer is removed.",

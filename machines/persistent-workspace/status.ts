@@ -73,7 +73,10 @@ export function failToStart(
 }
 
 /** Records that the files are lost. The report of a crashing service is kept, because it explains why the Pod was removed. */
-export function lose(fields: WorkspaceFields, why: Why<LoseReason | "PodStartFailed">): WorkspaceFields {
+export function lose(
+  fields: WorkspaceFields,
+  why: Why<LoseReason | "PodStartFailed" | "RestoreFailed">,
+): WorkspaceFields {
   const { reason, now } = why;
   const message = clip(why.message);
   const unbound = withCondition(fields, { type: "Bound", status: "False", reason, message }, now);

@@ -44,3 +44,15 @@ export const podUid = "authentication.kubernetes.io/pod-uid";
 export const isAgentOf = (name: string, uid: string): string =>
   `has(request.userInfo.extra) && ${quoted(podName)} in request.userInfo.extra && ${quoted(podUid)} in request.userInfo.extra` +
   ` && request.userInfo.extra[${quoted(podName)}] == [${name}] && request.userInfo.extra[${quoted(podUid)}] == [${uid}]`;
+
+/** Returns the CEL conditions under which an update changes only these keys of the labels or annotations. */
+export const changesOnly = (field: string, keys: readonly string[]): string[] => {
+  const [after, before] = ["object", "oldObject"].map((object) => orEmpty(`${object}.metadata.${field}`, "{}"));
+  return [
+    [after, before],
+    [before, after],
+  ].map(
+    ([left, right]) =>
+      `${left}.all(k, k in [${keys.map(quoted).join(", ")}] || (k in ${right} && ${left}[k] == ${right}[k]))`,
+  );
+};

@@ -1,11 +1,11 @@
 import { kinds } from "#api/crd/kinds.ts";
-import { group, version, workspaceFinalizer } from "#api/labels.ts";
+import { annotations, group, version, workspaceFinalizer } from "#api/labels.ts";
 import { kindLifecycles } from "../index.ts";
 import { describe } from "../lib/describe.ts";
 import { writerTables } from "../lib/transition-table.ts";
 import { uniteWriters } from "../lib/union.ts";
 import { released } from "../released.ts";
-import { type AdmissionPolicy, isAgentOf, podUid, quoted, type ResourceRule } from "./admission-policy.ts";
+import { type AdmissionPolicy, changesOnly, isAgentOf, podUid, quoted, type ResourceRule } from "./admission-policy.ts";
 import { endpointPolicies, type Release } from "./endpoints.ts";
 import {
   agentLeasePolicy,
@@ -142,7 +142,7 @@ const runFences: readonly Rule[] = [
 
 /**
  * RBAC cannot filter by field, so agents may patch workspaces. This policy only lets an agent remove the finalizer from a
- * workspace that is bound to its Pod and is being deleted.
+ * workspace that is bound to its Pod and is being deleted, and report the result of a save or a restore.
  */
 function workspacePolicy({ controller }: Identities): AdmissionPolicy {
   const both = (path: string) => [`object.${path}`, `oldObject.${path}`] as const;
@@ -151,10 +151,18 @@ function workspacePolicy({ controller }: Identities): AdmissionPolicy {
     return `has(${now}) == has(${before}) && (!has(${now}) || ${now} == ${before})`;
   };
   const [left, right] = both("metadata.finalizers").map((list) => `(has(${list}) ? ${list} : [])`);
+  const isDeleted = "has(oldObject.metadata.deletionTimestamp)";
+  const isInTransfer = `(has(${oldStatus}.save) || has(oldObject.spec.restoreFrom))`;
+  const removesFinalizer = [
+    isDeleted,
+    same("metadata.annotations"),
+    `${left} == ${right}.filter(f, f != ${quoted(workspaceFinalizer)})`,
+  ];
+  const reports = [isInTransfer, `${left} == ${right}`, ...changesOnly("annotations", [annotations.transferReport])];
   return {
     name: "persistentworkspaces-agents",
     description:
-      "The only change that an agent can make to a workspace is to remove the cleanup finalizer, and only if the workspace is bound to the agent's Pod.",
+      "An agent can only remove a workspace's cleanup finalizer or report a save or a restore, and only if the workspace is bound to the agent's Pod.",
     rules: updatesOf("persistentworkspaces"),
     matchConditions: [
       {
@@ -171,16 +179,18 @@ function workspacePolicy({ controller }: Identities): AdmissionPolicy {
     variables: [],
     validations: [
       {
-        expression: `has(oldObject.metadata.deletionTimestamp) && has(${oldStatus}.boundPod) && has(${oldStatus}.boundPodUID) && ${isAgentOf(`${oldStatus}.boundPod`, `${oldStatus}.boundPodUID`)}`,
-        messageExpression: `'an agent may only change a workspace that is bound to its Pod and is being deleted; this workspace is bound to ' + (has(${oldStatus}.boundPod) ? 'Pod ' + ${oldStatus}.boundPod : 'no Pod')`,
+        expression: `(${isDeleted} || ${isInTransfer}) && has(${oldStatus}.boundPod) && has(${oldStatus}.boundPodUID) && ${isAgentOf(`${oldStatus}.boundPod`, `${oldStatus}.boundPodUID`)}`,
+        messageExpression: `'an agent may only change a workspace that is bound to its Pod and is being deleted, saved or restored; this workspace is bound to ' + (has(${oldStatus}.boundPod) ? 'Pod ' + ${oldStatus}.boundPod : 'no Pod')`,
         reason: "Forbidden",
       },
       {
         expression: [
-          ...["spec", "metadata.labels", "metadata.annotations", "metadata.ownerReferences"].map(same),
-          `${left} == ${right}.filter(f, f != ${quoted(workspaceFinalizer)})`,
+          ...["spec", "metadata.labels", "metadata.ownerReferences"].map(same),
+          `((${removesFinalizer.join(" && ")}) || (${reports.join(" && ")}))`,
         ].join(" && "),
-        messageExpression: quoted(`an agent may only remove the finalizer ${workspaceFinalizer}`),
+        messageExpression: quoted(
+          `an agent may only remove the finalizer ${workspaceFinalizer}, or set the annotation ${annotations.transferReport}`,
+        ),
         reason: "Forbidden",
       },
     ],

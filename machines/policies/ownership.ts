@@ -1,5 +1,5 @@
 import { annotations, group, labels, version } from "#api/labels.ts";
-import { type AdmissionPolicy, orEmpty, quoted } from "./admission-policy.ts";
+import { type AdmissionPolicy, changesOnly, orEmpty, quoted } from "./admission-policy.ts";
 
 /** The owner references through which a kruntimes object controls another object. */
 const controllersOf = (object: string, kind: string) =>
@@ -138,20 +138,11 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
   const managed = [
     annotations.draining,
     annotations.cordoned,
+    annotations.cordonedAt,
     annotations.deletionCost,
     annotations.safeToEvict,
     annotations.doNotDisrupt,
   ];
-  const changesOnly = (field: string, keys: readonly string[]) => {
-    const [after, before] = ["object", "oldObject"].map((object) => orEmpty(`${object}.metadata.${field}`, "{}"));
-    return [
-      [after, before],
-      [before, after],
-    ].map(
-      ([left, right]) =>
-        `${left}.all(k, k in [${keys.map(quoted).join(", ")}] || (k in ${right} && ${left}[k] == ${right}[k]))`,
-    );
-  };
   return [
     {
       name: "controller-objects",

@@ -80,12 +80,13 @@ const base = setup({
       context.status.reason !== waiting.reason || context.status.message !== clip(waiting.message),
     /** There is no backoff, or it is over. */
     isDue: ({ context }, { now }: { now: number }) => updates.isDue(context.status, now),
-    /** The policy has an attempt left and the reason is one that may be retried. */
-    retryAllowed: ({ context }, failure: { reason: RunFailureReason; retry: Retry }) =>
+    /** The policy has an attempt left and selects the reason or the exit code. */
+    retryAllowed: ({ context }, failure: { reason: RunFailureReason; exitCode?: number; retry: Retry }) =>
       isRetried(
         withExcused(failure.retry, context.status, failure.reason),
         context.status.attempt ?? 0,
         failure.reason,
+        failure.exitCode,
       ),
     /** The attempt exceeded spec.timeout. */
     timedOut: (_, { reason }: { reason: RunFailureReason }) => reason === "Timeout",
@@ -146,6 +147,7 @@ const statechart = base.createStateConfig({
               "WorkspaceRuntimeMismatch",
               "WorkspacePodMismatch",
               "WorkspacePodNotReady",
+              "WorkspaceInTransfer",
               "AffinityNotSatisfied",
               "BackingOff",
             ],

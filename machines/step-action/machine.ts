@@ -41,13 +41,13 @@ export type StepActionEvent =
 
 const stepsOf = (fields: updates.StepFields): StepStatus[] => fields.steps ?? [];
 
-/** Lists the steps of the Action. */
+/** Lists the steps of the Action, after the steps that a Retry from the failed step has kept. */
 function start(fields: updates.StepFields, { steps, jobStatus, now }: Start): updates.StepFields {
   return {
     ...fields,
     attempt: 1,
     startTime: timestamp(now),
-    steps: steps.map(newStep),
+    steps: steps.map((name, index) => fields.steps?.[index] ?? newStep(name)),
     ...(jobStatus && { jobStatus }),
   };
 }

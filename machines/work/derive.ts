@@ -4,6 +4,7 @@
  */
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { Reason } from "#api/reasons.ts";
+import type { FailureCause } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 
 /** Whether a step or job is running, suspended or still stopping. */
@@ -84,6 +85,12 @@ export function wasInterrupted(work: Partial<Pick<JobStatus, "phase" | "reason" 
     (phase === "Failed" && interruptions.includes(reason)) ||
     steps.some(wasInterrupted)
   );
+}
+
+/** Returns the first failure in a job or step. If its steps were only cancelled or skipped, its own reason is the cause. */
+export function firstFailure({ reason, exitCode, steps = [] }: FailureCause & Pick<JobStatus, "steps">): FailureCause {
+  const bad = steps.find(isBad);
+  return bad?.phase === "Failed" ? firstFailure(bad) : { reason, exitCode };
 }
 
 type StoppingRun = Pick<WorkflowRunStatus, "reason" | "jobs">;

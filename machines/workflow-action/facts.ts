@@ -89,6 +89,8 @@ export interface Rerun extends RetryOptions {
   readonly outputsUseChangedInputs: boolean;
   /** Describes an artifact that one of the jobs needs and cannot get. */
   readonly missingArtifact?: string | undefined;
+  /** With `fromFailedStep`, describes a job that would have to repeat finished steps. */
+  readonly cannotContinue?: string | undefined;
   readonly addedBytes: number;
   readonly freeBytes: number;
 }
@@ -202,3 +204,5 @@ export const noArtifact = ({ missingArtifact }: Rerun): string | undefined => mi
 
 export const tooLarge = ({ name }: Rerun): string =>
   `these inputs would make the status of WorkflowRun ${name} too large; pass long values as artifacts, or use fewer matrix instances`;
+
+export const notContinued = ({ cannotContinue }: Rerun): string | undefined => cannotContinue;

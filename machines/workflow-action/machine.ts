@@ -25,6 +25,7 @@ export const actionFailureReasons = [
   "InvalidInputs",
   "UnsupportedAction",
   "ArtifactMissing",
+  "CannotContinueJob",
   "NameCollision",
   "ChildRefused",
 ] as const satisfies readonly Reason[];
@@ -159,6 +160,8 @@ export const workflowActionMachine = setup({
       jobIds.length === 0 && !(changedInputs.length > 0 && outputsUseChangedInputs),
     /** A job that would run needs an artifact that no longer exists, or was never produced. */
     anArtifactIsMissing: (_, { missingArtifact }: facts.Rerun) => missingArtifact !== undefined,
+    /** The Retry sets `fromFailedStep`, but a job has lost its files, has cleaned up, calls a Workflow, or has outdated results. */
+    aJobCannotContinue: (_, { cannotContinue }: facts.Rerun) => cannotContinue !== undefined,
     /** Changed inputs would make the run's status grow beyond its limit. */
     inputsAreTooLarge: (_, { changedInputs, addedBytes, freeBytes }: facts.Rerun) =>
       changedInputs.length > 0 && addedBytes > Math.max(freeBytes, 0),
@@ -311,6 +314,13 @@ export const workflowActionMachine = setup({
             actions: reject("ArtifactMissing", facts.noArtifact),
             description: "A job cannot run again without an artifact.",
             meta: { writer: "controller", reason: "ArtifactMissing" },
+          },
+          {
+            guard: { type: "aJobCannotContinue", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("CannotContinueJob", facts.notContinued),
+            description: "A job would have to repeat steps that the user asked to keep.",
+            meta: { writer: "controller", reason: "CannotContinueJob" },
           },
           {
             guard: { type: "inputsAreTooLarge", params: ({ event }) => event },

@@ -12,6 +12,7 @@ export type WorkflowRunEvent =
       type: "START";
       jobs: readonly string[];
       snapshotRef?: string;
+      ttlSecondsAfterFinished?: number;
       displayName?: string;
       trigger?: Trigger;
       now: number;

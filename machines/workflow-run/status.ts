@@ -53,9 +53,16 @@ interface Why extends End {
 /** Lists the jobs and begins the first attempt. */
 export function start(
   fields: WorkflowRunFields,
-  begin: { jobs: readonly string[]; snapshotRef?: string; displayName?: string; trigger?: Trigger; now: number },
+  begin: {
+    jobs: readonly string[];
+    snapshotRef?: string;
+    ttlSecondsAfterFinished?: number;
+    displayName?: string;
+    trigger?: Trigger;
+    now: number;
+  },
 ): WorkflowRunFields {
-  const { snapshotRef, displayName, trigger, now } = begin;
+  const { snapshotRef, ttlSecondsAfterFinished, displayName, trigger, now } = begin;
   const jobs = Object.fromEntries(begin.jobs.map((id) => [id, newJob()]));
   return {
     ...fields,
@@ -63,6 +70,7 @@ export function start(
     ...(displayName && { displayName: clip(displayName, 256) }),
     ...(trigger && { trigger }),
     ...(snapshotRef !== undefined && { snapshotRef: { name: snapshotRef } }),
+    ...(ttlSecondsAfterFinished !== undefined && { ttlSecondsAfterFinished }),
     startTime: timestamp(now),
     jobs,
     progress: progressOf(jobs),

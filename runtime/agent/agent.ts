@@ -23,6 +23,7 @@ import type { Service } from "./services/service.ts";
 import { isAwaited } from "./storage/awaited-workspaces.ts";
 import { removeStrayFiles } from "./storage/stray-files.ts";
 import { runSweeper } from "./storage/sweeper.ts";
+import { WorkspaceTransfers } from "./storage/transfers.ts";
 import { runWorkspaceSweeper } from "./storage/workspace-sweep.ts";
 import { Workspaces } from "./storage/workspaces.ts";
 
@@ -56,7 +57,7 @@ interface ExecutorState {
 export interface Agent {
   /** Resolves when the agent has recovered its state from before a restart, and accepts work. */
   start(): Promise<void>;
-  /** Stops accepting work. Resolves when nothing is running, or after `timeoutMs`. */
+  /** Stops accepting work. Resolves when nothing is running or waiting to be saved, or after `timeoutMs`. */
   drain(timeoutMs: number): Promise<void>;
   /** Stops immediately, as a crash would. Programs keep running. */
   stop(): void;
@@ -92,10 +93,12 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     ...shared,
     fieldSelector: `status.boundPod=${self.pod}`,
   });
-  const workspaces = new Workspaces(deps, {
-    get: (name) => workspaceInformer.get(`${self.namespace}/${name}`),
+  const view = {
+    get: (name: string) => workspaceInformer.get(`${self.namespace}/${name}`),
+    values: () => workspaceInformer.values(),
     isReferenced,
-  });
+  };
+  const workspaces = new Workspaces(deps, view);
   const context: RunnerContext = {
     deps,
     pools: { clone: new Semaphore(clones), transfer: new Semaphore(transfers) },
@@ -116,17 +119,20 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
         // The same Run may be back, because it was retried, or handed back and reassigned.
         consider(run);
       }
-      cleanUp(runner.workspace);
+      syncWorkspace(runner.workspace);
       drained?.();
     },
   };
+  const workspaceTransfers = new WorkspaceTransfers(context, view, life.signal);
   const cleaner = createController({
     name: "workspace-cleanup",
     workers: removals,
     ...shared,
     async reconcile(key) {
       const workspace = workspaceInformer.get(key);
-      if (workspace !== undefined) await workspaces.cleanUp(workspace);
+      if (workspace?.metadata.deletionTimestamp === undefined) return done;
+      await workspaceTransfers.settled(workspace.metadata.name);
+      await workspaces.cleanUp(workspace);
       return done;
     },
   });
@@ -135,6 +141,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   let caughtUp = false;
   /** Set while programs without a Run are being stopped. */
   let endingStrays: Promise<void> | undefined;
+  /** False while programs without a Run may still be writing to a workspace. */
+  let mayTransfer = false;
   let draining = false;
   let ready = false;
   /** Aborted when the agent first becomes ready. */
@@ -148,12 +156,11 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     if (old === undefined || run !== undefined) return;
     over.delete(old.metadata.uid);
     runners.get(old.metadata.uid)?.observe(undefined);
-    cleanUp(old.spec.workspace?.name);
+    syncWorkspace(old.spec.workspace?.name);
   });
   workspaceInformer.onChange((old, workspace) => {
-    if (workspace === undefined) return;
-    if (old !== undefined && !isOver(old) && isOver(workspace)) ender.enqueue(workspace.metadata.name);
-    cleanUp(workspace.metadata.name);
+    if (old && workspace && !isOver(old) && isOver(workspace)) ender.enqueue(workspace.metadata.name);
+    syncWorkspace((workspace ?? old)?.metadata.name);
   });
 
   function isReferenced(name: string): boolean {
@@ -162,10 +169,11 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   }
 
   /**
-   * Removes the workspace's directory if the workspace is being deleted. If that cannot happen now, a later event triggers it
+   * Saves, restores or removes the workspace's directory, as requested. If that cannot happen now, a later event triggers it
    * again.
    */
-  function cleanUp(name: string | undefined): void {
+  function syncWorkspace(name: string | undefined): void {
+    if (name !== undefined && mayTransfer) workspaceTransfers.sync(name);
     const workspace = workspaceInformer.get(`${self.namespace}/${name}`);
     if (workspace?.metadata.deletionTimestamp !== undefined) cleaner.enqueue(keyOf(workspace));
   }
@@ -272,6 +280,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       endingStrays = undefined;
       if (life.signal.aborted) return;
       cleaner.start(life.signal);
+      mayTransfer = true;
+      for (const { metadata } of workspaceInformer.values()) workspaceTransfers.sync(metadata.name);
       void runWorkspaceSweeper(deps, life.signal);
       void removeStrayFiles(deps, (uid) => runners.has(uid), life.signal);
     });
@@ -369,8 +379,11 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   async function sweep(store: ArtifactStore): Promise<void> {
     const { pod, namespace, runtime, runtimeUid } = self;
     const of = { namespace, pod, runtime: { name: runtime, uid: runtimeUid }, intervalMs: deps.sweepIntervalMs };
-    const { caches, hasArchive } = deps;
-    await runSweeper({ client, clock, random, logger, store, keeper, caches, hasArchive, ...of }, life.signal);
+    const { caches, savedWorkspaces, hasArchive } = deps;
+    await runSweeper(
+      { client, clock, random, logger, store, keeper, caches, savedWorkspaces, hasArchive, ...of },
+      life.signal,
+    );
   }
 
   function setReady(next: boolean): void {
@@ -408,11 +421,14 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       const idle = new AbortController();
       drained = () => {
         if (runners.size > 0) return;
-        if (keeper === undefined) idle.abort();
-        else void Promise.race([keeper.settled(), sleep(clock, keepLogsMs, idle.signal)]).then(() => idle.abort());
+        const logs = keeper && Promise.race([keeper.settled(), sleep(clock, keepLogsMs, idle.signal)]);
+        void Promise.all([logs, workspaceTransfers.drained(AbortSignal.any([idle.signal, life.signal]))]).then(() =>
+          idle.abort(),
+        );
       };
       drained();
       await sleep(clock, timeoutMs, idle.signal);
+      idle.abort();
     },
     stop() {
       life.abort(new Error("the agent has stopped"));

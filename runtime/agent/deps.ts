@@ -9,8 +9,9 @@ import type { LogLimits } from "#runtime/logs/limits.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
 import type { References } from "#runtime/references/port.ts";
 import type { GitFetcher } from "#runtime/source/port.ts";
-import type { ArtifactStore } from "#stores/port.ts";
+import type { ArtifactStore, CacheStore } from "#stores/port.ts";
 import type { CacheKeeper } from "./caches/cache-keeper.ts";
+import type { TokenIssuer } from "./identity/token-issuer.ts";
 import type { LogKeeper } from "./logs/log-keeper.ts";
 import type { Semaphore } from "./semaphore.ts";
 
@@ -54,10 +55,14 @@ export interface AgentDeps extends KubeDeps {
   readonly keeper?: LogKeeper | undefined;
   /** Absent when the Runtime has no artifactStore. */
   readonly caches?: CacheKeeper | undefined;
+  /** The archives of saved workspaces. Absent when the Runtime has no artifactStore. */
+  readonly savedWorkspaces?: CacheStore | undefined;
   /** Absent in a Pod that Runs share. */
   readonly oneRun?: OneRun;
   readonly git: GitFetcher;
   readonly references: References;
+  /** Absent when the Runtime has no identity for programs. */
+  readonly issuer?: TokenIssuer | undefined;
   readonly sink: LogSink;
   readonly self: AgentIdentity;
   /** The endpoint of sessions and functions. Absent if the agent has no port for them. */

@@ -1,5 +1,7 @@
 import { installationFlag } from "#agent-link/flags.ts";
 import type { Installation } from "#agent-link/port.ts";
+import type { RuntimeIdentity } from "#api/kinds/program-identity.ts";
+import { parseIdentityFlag } from "#api/program-identity.ts";
 import { type Amounts, wholeNumbers } from "#api/quantity.ts";
 import { defaultDrainMs } from "#api/runtimes.ts";
 import { choiceFlag, parseStrings, portFlag, UsageError } from "#process/flags.ts";
@@ -34,6 +36,7 @@ export interface AgentFlags {
   readonly store: StoreFlags;
   /** Where allowed Secrets and ConfigMaps are mounted; absent when the Runtime lists none. */
   readonly references: string | undefined;
+  readonly identity?: RuntimeIdentity | undefined;
   /** Where stored artifacts are served; absent when they are not. */
   readonly artifactAddress: AgentAddress | undefined;
   /** Where sessions and functions are served; absent when they are not. */
@@ -71,6 +74,7 @@ const flagNames = [
   "artifact-port",
   "artifact-socket",
   "references",
+  "identity",
   "service-port",
   "service-socket",
   "port",
@@ -100,6 +104,7 @@ export function parseFlags(args: readonly string[], env: Environment): AgentFlag
       storeFlagNames.flatMap((name) => (values[name] === undefined ? [] : [[name, values[name]]])),
     ),
     references: values.references,
+    identity: parseIdentityFlag(values.identity),
     artifactAddress: agentAddress("artifact", values["artifact-port"], values["artifact-socket"]),
     serviceAddress: agentAddress("service", values["service-port"], values["service-socket"]),
     port: values.port === undefined ? undefined : portFlag("agent", "port", values.port),

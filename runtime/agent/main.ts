@@ -31,6 +31,7 @@ import { createDrain } from "./drain.ts";
 import { parseFlags } from "./flags.ts";
 import { maxAnswerBytes } from "./functions/create.ts";
 import { listenForWorkers } from "./functions/worker-port.ts";
+import { TokenIssuer } from "./identity/token-issuer.ts";
 import { LogKeeper } from "./logs/log-keeper.ts";
 import { agentRoutes } from "./probes.ts";
 import { reportConfinement } from "./report-confinement.ts";
@@ -44,9 +45,10 @@ const writeDownMs = 20_000;
 export async function main(args: readonly string[], early?: EarlyPort): Promise<void> {
   const flags = parseFlags(args, process.env);
   const logger = createLogger("agent", "info");
+  const access = apiAccess(process.env);
   const client = createClient(
     httpTransport({
-      ...apiAccess(process.env),
+      ...access,
       clock: systemClock,
       random: systemRandom,
       logger,
@@ -115,8 +117,11 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
         return root ? volume(new SystemFiles(root, files.realRoot, disk)) : undefined;
       },
       store,
+      savedWorkspaces: store?.workspaces,
       caches: store && new CacheKeeper({ ...ports, store: store.caches, budgetBytes: flags.cacheBudgetBytes }),
       references: flags.references === undefined ? noReferences : systemReferences(flags.references),
+      issuer:
+        flags.identity && new TokenIssuer(flags.identity, { ...access, ...flags.self, transport: client.transport }),
       sink: createStreamSink(process.stdout, keeper?.copy),
       self: flags.self,
       ...(flags.oneRunFile !== undefined && { oneRun: oneRun(flags.oneRunFile) }),

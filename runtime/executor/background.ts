@@ -1,5 +1,5 @@
 /** Processes that outlive their execution until their owner is cancelled, such as a server that one Run starts for the next. */
-import { type KillTarget, type KillWorld, killAll } from "#runtime/executor/kill.ts";
+import { type KillTarget, type KillWorld, killAll, membersOf } from "#runtime/executor/kill.ts";
 import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 
 interface Kept {
@@ -18,6 +18,18 @@ export class Background {
 
   get owners(): string[] {
     return [...new Set(this.#kept.values().map(({ owner }) => owner))];
+  }
+
+  /** Returns the owners that have a process now, apart from the helpers of kruntimes. */
+  liveOwners(executor: string): string[] {
+    const all = this.#world.processes.scan();
+    const helpers = new Set(all.filter(({ isHelper }) => isHelper).map(({ pid }) => pid));
+    const programs = all.filter(({ pid, parent }) => !helpers.has(pid) && !helpers.has(parent));
+    const live = [...this.#kept].filter(([key, { target }]) => {
+      const owns: KillTarget["owns"] = (marks) => marks.executor === executor && executionKey(marks) === key;
+      return membersOf(target ?? { owns }, programs).length > 0;
+    });
+    return [...new Set(live.map(([, { owner }]) => owner))];
   }
 
   keep(id: ExecutionId, kept: Kept): void {

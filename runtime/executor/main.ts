@@ -141,7 +141,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   if (found > 0) log.warn("killed processes left by a previous executor", { processes: found });
 
   let stopping: Promise<void> | undefined;
-  const health = (): ExecutorHealth => {
+  const health = ({ liveOwnersOnly } = { liveOwnersOnly: false }): ExecutorHealth => {
     const problem =
       stopping === undefined
         ? (confinement?.problem ?? findInterpreter(options, path).problem)
@@ -152,7 +152,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
       bootId,
       bootTime,
       operations: true,
-      backgroundOwners: background.owners,
+      backgroundOwners: liveOwnersOnly ? background.liveOwners(socketPath) : background.owners,
       openAttempts: executions.openAttempts,
       ...ofMemory,
       ...accounts.health,

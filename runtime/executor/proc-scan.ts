@@ -1,6 +1,7 @@
 /** Adapter that lists and signals the processes in `/proc`. In a Pod, these are the container's processes. */
 import { closeSync, openSync, readdirSync, readSync } from "node:fs";
 import { constants } from "node:os";
+import { helperVariable } from "#api/environment.ts";
 import { type Marks, marksIn } from "#runtime/executor/environment.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 
@@ -13,6 +14,8 @@ export interface ProcessEntry {
   readonly marks: Marks | undefined;
   /** The soft RLIMIT_LOCKS, or else RLIMIT_RSS (see `tags.ts`). Absent if both are unlimited, or if the process belongs to another user. */
   readonly tag?: bigint | undefined;
+  /** Whether the process has {@link helperVariable}. */
+  readonly isHelper?: boolean;
 }
 
 export type ProcessSignal = NodeJS.Signals;
@@ -96,7 +99,7 @@ export function readProcess(pid: number): ProcessEntry | undefined {
   const isOlder = Number(fields[startTimeField]) < ownStartTime;
   // The environment is briefly empty during an exec.
   if (isOlder && marks === undefined && tag === undefined && environ?.length !== 0) unrelated.add(key);
-  return { ...entry, marks, tag };
+  return { ...entry, marks, tag, ...(environ?.includes(`${helperVariable}=1\0`) && { isHelper: true }) };
 }
 
 function readTag(pid: number): bigint | undefined {

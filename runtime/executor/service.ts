@@ -9,6 +9,7 @@ import {
   ExecutionNotFoundError,
   type ExecutorHealth,
   ExecutorUnavailableError,
+  type HealthOptions,
   InvalidExecuteRequestError,
   SignalUnsupportedError,
   StillRunningError,
@@ -19,7 +20,7 @@ import { toMicros } from "#runtime/proto/time.ts";
 
 export interface ServiceOptions {
   readonly executions: Executions;
-  readonly health: () => ExecutorHealth;
+  readonly health: (options: HealthOptions) => ExecutorHealth;
   readonly log: Logger;
   readonly clock: Clock;
 }
@@ -54,8 +55,8 @@ export function runtimeService({ executions, health, log, clock }: ServiceOption
         return {};
       },
       Account: (request) => ({ usage: executions.account(request) }),
-      Health() {
-        const { bootTime, ...rest } = health();
+      Health(request) {
+        const { bootTime, ...rest } = health(request);
         const absent = {
           operations: false,
           oomGroup: false,

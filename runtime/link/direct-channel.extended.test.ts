@@ -57,14 +57,14 @@ test("uses gRPC for a server that only supports gRPC, such as a Custom server", 
   const { bootId } = await executor();
   rmSync(directPath(socketPath));
   const channel = open();
-  expect(await channel.call(Health, {}, 60_000)).toMatchObject({ bootId });
+  expect(await channel.call(Health, { liveOwnersOnly: false }, 60_000)).toMatchObject({ bootId });
   await expect(Array.fromAsync(channel.stream(Watch, watched))).rejects.toMatchObject({ code: status.NOT_FOUND });
 });
 
 test("uses gRPC if the path is too long for the second socket", async () => {
   socketPath = `${directory}/`.padEnd(107, "s");
   const { bootId } = await executor();
-  expect(await open().call(Health, {}, 60_000)).toMatchObject({ bootId });
+  expect(await open().call(Health, { liveOwnersOnly: false }, 60_000)).toMatchObject({ bootId });
 });
 
 test("an unanswered call ends at its deadline or by its signal, and is cancelled on the server", async () => {
@@ -72,8 +72,12 @@ test("an unanswered call ends at its deadline or by its signal, and is cancelled
   const clock = new VirtualClock();
   const channel = open(clock);
   const leaving = new AbortController();
-  const late = expect(channel.call(Health, {}, 1000)).rejects.toMatchObject({ code: status.DEADLINE_EXCEEDED });
-  const left = expect(channel.call(Health, {}, 9000, leaving.signal)).rejects.toMatchObject({ code: status.CANCELLED });
+  const late = expect(channel.call(Health, { liveOwnersOnly: false }, 1000)).rejects.toMatchObject({
+    code: status.DEADLINE_EXCEEDED,
+  });
+  const left = expect(channel.call(Health, { liveOwnersOnly: false }, 9000, leaving.signal)).rejects.toMatchObject({
+    code: status.CANCELLED,
+  });
   await expect.poll(() => heads.length).toBe(2);
   await clock.advance(1000);
   await late;
@@ -111,15 +115,19 @@ test.each([
   let calls = 0;
   await server((call, send, socket) => (calls++ === 0 ? socket.write(bytes) : send({ call, code: status.OK })));
   const channel = open();
-  await expect(channel.call(Health, {}, 1000)).rejects.toMatchObject({ code: status.UNAVAILABLE });
-  expect(await channel.call(Health, {}, 1000)).toMatchObject({ healthy: false });
+  await expect(channel.call(Health, { liveOwnersOnly: false }, 1000)).rejects.toMatchObject({
+    code: status.UNAVAILABLE,
+  });
+  expect(await channel.call(Health, { liveOwnersOnly: false }, 1000)).toMatchObject({ healthy: false });
 });
 
 test("limits the data buffered for a server that has stopped reading", async () => {
   const stuck = Promise.withResolvers<Socket>();
   await server((_call, _send, socket) => stuck.resolve(socket.pause()));
   const channel = open();
-  const first = expect(channel.call(Health, {}, 1000)).rejects.toMatchObject({ code: status.UNAVAILABLE });
+  const first = expect(channel.call(Health, { liveOwnersOnly: false }, 1000)).rejects.toMatchObject({
+    code: status.UNAVAILABLE,
+  });
   const socket = await stuck.promise;
   const request = { ...codec.decode(Execute.request, Buffer.alloc(0)), script: "x".repeat(8e6) };
   const calls = await Promise.allSettled(Array.from({ length: 6 }, () => channel.call(Execute, request, 1000)));
@@ -134,7 +142,7 @@ test("an oversized request is rejected without affecting others", async () => {
   const request = { ...codec.decode(Execute.request, Buffer.alloc(0)), script: "x".repeat(9e6) };
   const [large, small] = await Promise.allSettled([
     channel.call(Execute, request, 1000),
-    channel.call(Health, {}, 1000),
+    channel.call(Health, { liveOwnersOnly: false }, 1000),
   ]);
   expect(large).toMatchObject({ reason: { code: status.RESOURCE_EXHAUSTED } });
   expect(small).toMatchObject({ value: { bootId } });

@@ -14,6 +14,7 @@ import {
   type ExecutorClient,
   type ExecutorHealth,
   ExecutorUnavailableError,
+  type HealthOptions,
   type InputRequest,
   InvalidExecuteRequestError,
   type KillCause,
@@ -60,9 +61,9 @@ export class RemoteExecutor implements ExecutorClient {
     this.#channel.close();
   }
 
-  async health(signal?: AbortSignal): Promise<ExecutorHealth> {
+  async health(signal?: AbortSignal, options: HealthOptions = { liveOwnersOnly: false }): Promise<ExecutorHealth> {
     const { bootTimeMicros, ...rest } = await this.#channel
-      .call(Health, {}, healthDeadlineMs, signal)
+      .call(Health, options, healthDeadlineMs, signal)
       .catch(unavailable);
     const breaches = rest.breaches.flatMap(({ breach, ...id }) =>
       breach ? [{ ...id, breach: breachFromWire(breach) }] : [],

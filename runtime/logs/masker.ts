@@ -36,6 +36,8 @@ interface Span {
  * held back.
  */
 export class Masker {
+  readonly #currentPatterns: () => readonly Buffer[];
+  #indexed: readonly Buffer[];
   #patterns: PatternIndex;
   readonly #onMask: (shown: number, taken: number) => void;
   /** The number of bytes emitted, and the number of input bytes that they represent. */
@@ -45,9 +47,17 @@ export class Masker {
   /** The number of held bytes that belong to a secret whose mask is already written. */
   #masked = 0;
 
-  /** @param onMask called after each mask, with the number of bytes emitted and the number of input bytes that they represent */
-  constructor(patterns: readonly Buffer[], onMask: (shown: number, taken: number) => void = () => {}) {
-    this.#patterns = new PatternIndex(patterns);
+  /**
+   * @param patterns the patterns, or a function that returns a new array whenever they have changed
+   * @param onMask called after each mask, with the number of bytes emitted and the number of input bytes that they represent
+   */
+  constructor(
+    patterns: readonly Buffer[] | (() => readonly Buffer[]),
+    onMask: (shown: number, taken: number) => void = () => {},
+  ) {
+    this.#currentPatterns = typeof patterns === "function" ? patterns : () => patterns;
+    this.#indexed = this.#currentPatterns();
+    this.#patterns = new PatternIndex(this.#indexed);
     this.#onMask = onMask;
   }
 
@@ -56,13 +66,16 @@ export class Masker {
     return this.#held.length;
   }
 
-  /** Uses these patterns from now on. */
-  use(patterns: readonly Buffer[]): void {
+  #refresh(): void {
+    const patterns = this.#currentPatterns();
+    if (patterns === this.#indexed) return;
+    this.#indexed = patterns;
     this.#patterns = new PatternIndex(patterns);
   }
 
   /** Accepts a chunk, and returns the bytes that can be shown now. */
   push(chunk: Uint8Array): Uint8Array {
+    this.#refresh();
     if (this.#patterns.longest === 0) {
       this.#shown += chunk.length;
       this.#taken += chunk.length;
@@ -74,6 +87,7 @@ export class Masker {
 
   /** Returns the remaining bytes at the end of the stream. */
   end(): Uint8Array {
+    this.#refresh();
     return this.#show(this.#held, this.#held.length);
   }
 

@@ -3,7 +3,7 @@ import { encodeMessage, type LogRecord, type LogStream } from "#api/log-record.t
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { LogLimiter, type LogLimits } from "#runtime/logs/limits.ts";
 import { MaskCommands } from "#runtime/logs/mask-commands.ts";
-import { Masker } from "#runtime/logs/masker.ts";
+import { Masker, secretPatterns } from "#runtime/logs/masker.ts";
 import { Positions } from "#runtime/logs/positions.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
 import { apart, LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
@@ -46,6 +46,10 @@ export class RunLog {
   readonly #streams: Readonly<Record<"stdout" | "stderr", Stream>>;
   readonly #limiter: LogLimiter;
   readonly #tail = new Tail();
+  #secrets: readonly Buffer[];
+  #tokens: readonly Buffer[] = [];
+  /** The secrets and the tokens, which all maskers of this log follow. */
+  #patterns: readonly Buffer[];
   #seq = 0;
   #isWithheld = false;
   #isWithheldReported = false;
@@ -54,12 +58,14 @@ export class RunLog {
 
   constructor(options: RunLogOptions) {
     this.#options = options;
+    this.#secrets = options.secrets;
+    this.#patterns = options.secrets;
     this.#limiter = new LogLimiter(options.limits, options.clock.monotonic());
     const stream = () => {
       const positions = new Positions();
       return {
         commands: new MaskCommands(),
-        masker: new Masker(options.secrets, positions.mark),
+        masker: new Masker(() => this.#patterns, positions.mark),
         splitter: new LineSplitter(),
         positions,
       };
@@ -151,7 +157,13 @@ export class RunLog {
    * Secret.
    */
   createMasker(): Masker {
-    return new Masker(this.#options.secrets);
+    return new Masker(() => this.#patterns);
+  }
+
+  /** Masks these patterns in addition to the secrets. They replace the patterns of the previous call. */
+  maskTokens(tokens: readonly Buffer[]): void {
+    this.#tokens = tokens;
+    this.#patterns = tokens.length === 0 ? this.#secrets : secretPatterns([...this.#secrets, ...tokens]);
   }
 
   /** The end of stderr, for failure messages; secrets are masked in it. */
@@ -169,7 +181,8 @@ export class RunLog {
       this.#isWithheld = true;
       return nothing;
     }
-    for (const { masker } of Object.values(this.#streams)) masker.use(patterns);
+    this.#secrets = patterns;
+    this.maskTokens(this.#tokens);
     return bytes;
   }
 

@@ -12,11 +12,15 @@ import { ArtifactInvalidError } from "#stores/port.ts";
 /** The limits apply when a snapshot is saved and when it is restored. */
 export const snapshotLimits: TreeLimits = { bytes: 10 * 1024 ** 3, entries: 1_000_000, depth: 100 };
 
-/** The files of one session. */
+/** A workspace has no artifacts and no outputs. */
+export type SavedLayout = Pick<RunLayout, "workingDirectory" | "home" | "userWorkspace"> &
+  Partial<Pick<RunLayout, "artifacts" | "outputs">>;
+
+/** The files of one session or workspace. */
 export interface SessionFiles {
   readonly files: Files;
   readonly trees: Trees;
-  readonly layout: RunLayout;
+  readonly layout: SavedLayout;
 }
 
 /**
@@ -28,8 +32,8 @@ export const savedDirectories = ({
   home,
   userWorkspace,
   artifacts,
-}: RunLayout): ReadonlyMap<string, string> =>
-  new Map(Object.entries({ work: workingDirectory, home: userWorkspace ?? home, artifacts }));
+}: SavedLayout): ReadonlyMap<string, string> =>
+  new Map(Object.entries({ work: workingDirectory, home: userWorkspace ?? home, ...(artifacts && { artifacts }) }));
 
 export const outputsName = "outputs";
 

@@ -57,7 +57,8 @@ async function* entriesOf({ files, trees, layout }: SessionFiles): AsyncGenerato
     yield { path: name, kind: "Directory", mode: 0o755, modifiedAt: 0, sizeBytes: 0 };
     for await (const entry of trees.read(directory)) yield { ...entry, path: `${name}/${entry.path}` };
   }
-  const outputs = Buffer.from(await readOutputsFile(files, layout, outputReadBytes));
+  if (layout.outputs === undefined) return;
+  const outputs = Buffer.from(await readOutputsFile(files, { outputs: layout.outputs }, outputReadBytes));
   const read = async (buffer: Buffer, position: number) => outputs.copy(buffer, 0, position);
   yield { path: outputsName, kind: "File", mode: 0o644, modifiedAt: 0, sizeBytes: outputs.length, read };
 }

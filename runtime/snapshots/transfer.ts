@@ -1,6 +1,8 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import { parseArchive } from "#api/workspace-archive.ts";
+import type { WorkspaceLayout } from "#files/layout.ts";
 import { measure } from "#stores/measure.ts";
-import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
+import { ArtifactInvalidError, type ArtifactStore, type CacheStore, type OpenedArtifact } from "#stores/port.ts";
 import { snapshotTarget } from "#stores/snapshots.ts";
 import { type SessionFiles, snapshotLimits } from "./format.ts";
 import { packSnapshot } from "./pack.ts";
@@ -32,7 +34,43 @@ export async function loadSnapshot(
   ref: ArtifactRef,
   signal: AbortSignal,
 ): Promise<void> {
-  const opened = await store.open(ref);
+  await unpackVerified(session, await store.open(ref), ref, signal);
+}
+
+/** The agent's directory takes the place of the home directory. It contains HOME, the shared variables and the masked values. */
+export const workspaceFiles = (
+  { files, trees }: Omit<SessionFiles, "layout">,
+  { directory, reserved }: WorkspaceLayout,
+): SessionFiles => ({ files, trees, layout: { workingDirectory: directory, home: reserved } });
+
+/** Like {@link storeSnapshot}, for a workspace. Returns the ID of the archive. */
+export async function storeWorkspace(
+  workspace: SessionFiles,
+  store: CacheStore,
+  name: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const { digest } = await store.put(name, packSnapshot(workspace), { maxBytes, signal });
+  return `${name}@${digest}`;
+}
+
+/** Like {@link loadSnapshot}, for a workspace. */
+export async function loadWorkspace(
+  workspace: SessionFiles,
+  store: CacheStore,
+  archive: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const ref = parseArchive(archive);
+  await unpackVerified(workspace, await store.open(ref.name), ref, signal);
+}
+
+async function unpackVerified(
+  session: SessionFiles,
+  opened: OpenedArtifact,
+  ref: Pick<ArtifactRef, "name" | "digest">,
+  signal: AbortSignal,
+): Promise<void> {
   try {
     const { bytes, result } = measure(ref.name, readAhead(opened.read()), { maxBytes, signal });
     await unpackSnapshot(session, bytes);

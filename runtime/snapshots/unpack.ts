@@ -1,5 +1,4 @@
 import { readAll } from "#files/bytes.ts";
-import type { RunLayout } from "#files/layout.ts";
 import type { TreeEntry, TreeWriter } from "#files/trees.ts";
 import { linkIntoUserWorkspace } from "#files/user-workspace.ts";
 import { readTar, type Visit } from "#runtime/artifacts/read-tar.ts";
@@ -11,6 +10,7 @@ import {
   linkPrefix,
   outputsName,
   rebase,
+  type SavedLayout,
   type SessionFiles,
   savedDirectories,
   snapshotLimits,
@@ -52,7 +52,7 @@ export async function unpackSnapshot(
       await files.makeDirectory(directory);
       for await (const name of await files.names(directory)) await files.remove(`${directory}/${name}`);
       current = { prefix: `${path}/`, writer: await trees.write(directory) };
-    } else if (kind === "File" && path === outputsName && sizeBytes <= outputReadBytes) {
+    } else if (kind === "File" && path === outputsName && layout.outputs && sizeBytes <= outputReadBytes) {
       await files.writeFile(layout.outputs, await readAll(content));
     } else if (kind !== undefined && current !== undefined && path.startsWith(current.prefix)) {
       const target = linkPath && local(linkPath, layout);
@@ -74,7 +74,7 @@ export async function unpackSnapshot(
   if (!hasOrigin && layout.userWorkspace !== undefined) await linkIntoUserWorkspace(files, ["home"]);
 }
 
-function local(target: string, layout: RunLayout): string {
+function local(target: string, layout: SavedLayout): string {
   const inside = [...savedDirectories(layout)].map(([name, directory]) => rebase(target, linkPrefix + name, directory));
   return inside.find((each) => each !== undefined) ?? target;
 }

@@ -23,6 +23,7 @@ const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   scheduler: () => import("./scheduler.ts"),
   snapshots: () => import("./snapshots.ts"),
   workflows: () => import("./workflows.ts"),
+  "workspace-move": () => import("./workspace-move.ts"),
 };
 
 const [name, load] = Object.entries(detailed).find(([name]) => name === process.argv[2]) ?? [];

@@ -13,7 +13,13 @@ const agentProtocol = [
 
 /** The files whose change calls for each suite. */
 const suites: Readonly<Record<string, readonly string[]>> = {
-  slow: ["{controllers,local,runtime,workflows}/**", "scripts/generate*", "test/extended/*", "**/*.extended.test.ts"],
+  slow: [
+    "{controllers,local,runtime,workflows}/**",
+    "scripts/generate*",
+    "charts/*/monitoring/*",
+    "test/extended/*",
+    "**/*.extended.test.ts",
+  ],
   fuzz: [
     "{api,extension-api,gateway,kube,lib,local,runtime,util,webhook,workflows}/**",
     "cli/manifests/**",
@@ -34,9 +40,21 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "test/extended/cluster/short-chaos*",
   ],
   nodes: [...long("nodes"), "controllers/{runtime-pool,run-recovery}/**"],
+  "durable-jobs": [
+    ...long("durable-jobs"),
+    "controllers/{runtime-pool,persistent-workspace}/**",
+    "runtime/{snapshots,agent/storage}/**",
+    "{machines,controllers/workflow-run}/job/*move*",
+  ],
   gvisor: [...long("gvisor"), "{runtime,lib/files,controllers/runtime-pool}/**"],
   clients: [...long("client"), "{sdk,gateway,extension-api,test/clients}/**"],
   functions: [...long("functions"), "**/{function,functions}/**"],
+  webhooks: [
+    ...long("webhooks"),
+    "{gateway/webhooks,runtime/agent/identity}/**",
+    "workflows/webhook-trigger.ts",
+    "docs/tasks/{alert-runbook,gitea-build}.md",
+  ],
   archive: [...long("archive"), "{controllers,extension-api,lib}/archive/**", "controllers/workflow-restore/**"],
   upgrade: [...long("upgrade"), ...agentProtocol, "{crds,machines,lib/stores,controllers/runtime-pool}/**"],
   install: [
@@ -46,6 +64,12 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "docs/{operations/installation,tasks/install,tasks/kind,development/run-from-checkout}.md",
   ],
   "ci-image": [...long("ci-image"), "workflows/github/{builtin,runner}/**", "test/cluster/manifests/toolchains.yml"],
+  nightly: [
+    ...long("nightly"),
+    "{cli/backfill,cli/doctor,lib/stores/s3}/**",
+    "controllers/{retention,ttl,workflow-result,workflow-schedule}/**",
+    "docs/tasks/nightly-job.md",
+  ],
   lifecycle: long("lifecycle"),
   chaos: ["test/extended/cluster/chaos*", "test/cluster/chaos/**"],
   soak: ["test/extended/cluster/soak*", "{kube,lib/agent-link}/**"],

@@ -176,6 +176,7 @@ export const adapters: readonly string[] = [
   "sdk/typescript/sessions/port-forward.ts",
   "lib/agent-link/port-flags.ts",
   "gateway/server.ts",
+  "gateway/webhooks/main.ts",
   "local/apiserver/http/gather.ts",
   "local/apiserver/http/listener.ts",
   "local/apiserver/http/port-forward.ts",

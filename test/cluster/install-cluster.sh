@@ -5,6 +5,7 @@
 #                               with ReadWriteOnce volumes and an empty registry, and prints shell commands that set the environment
 #   install-cluster.sh prepare-single-node
 #                               does the same without the nodes, the enforcement and the registry
+#   install-cluster.sh store-image  only loads the image of the included store, and prints its name
 #   install-cluster.sh restore  removes all of that, and everything that was installed in the meantime
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -26,7 +27,7 @@ remove_kruntimes() {
   local name namespace namespaces
   namespaces=$(kube get runtimes,pvc -A -o 'jsonpath={.items[*].metadata.namespace}' 2>/dev/null | xargs -n1 | sort -u) || true
   for namespace in $namespaces; do
-    [ "$namespace" = default ] || kube delete namespace "$namespace" --ignore-not-found --timeout=6m
+    [ "$namespace" = default ] || kube delete namespace "$namespace" --ignore-not-found --timeout=10m
   done
   "$bin/helm" --kubeconfig "$kubeconfig" uninstall runtimes --namespace default --ignore-not-found
   kube delete pvc --namespace default --selector app.kubernetes.io/part-of=kruntimes
@@ -78,10 +79,7 @@ prepare_single_node() {
   "$here/build.sh" versitygw
   has_image "$debian" || "$here/build-images.sh"
   restore
-  mkdir -p "$directory"
-  # The tests use no public registry, so the same version of versitygw on Debian replaces its official image.
-  printf 'FROM %s\nCOPY versitygw /usr/local/bin/\n' "$debian" >"$directory/versitygw.Dockerfile"
-  build_image "$versitygw" "$directory/versitygw.Dockerfile" "$bin"
+  build_store_image
   printf '[storage]\ndriver = "overlay"\ngraphroot = "%s"\nrunroot = "%s"\n' "$image_store" "$image_run" >"$directory/storage.conf"
   create_volumes
 }
@@ -117,6 +115,13 @@ restore() {
   rm -rf "$directory"
 }
 
+build_store_image() {
+  mkdir -p "$directory"
+  # The tests use no public registry, so the same version of versitygw on Debian replaces its official image.
+  printf 'FROM %s\nCOPY versitygw /usr/local/bin/\n' "$debian" >"$directory/versitygw.Dockerfile"
+  build_image "$versitygw" "$directory/versitygw.Dockerfile" "$bin"
+}
+
 forget_images() {
   local name
   for name in $(ctr_ images ls -q | grep -E "^($registry/|import-|localhost/kruntimes[a-z-]*:[0-9.]+-)"); do ctr_ images rm "$name" >/dev/null; done
@@ -128,6 +133,11 @@ pid_of apiserver >/dev/null || die "The cluster is not running. Start it with: n
 case "$*" in
   prepare) prepare >&2; print_environment ;;
   prepare-single-node) prepare_single_node >&2; print_environment ;;
+  store-image)
+    build_store_image >&2
+    import_image "$versitygw" >&2
+    echo "$versitygw"
+    ;;
   restore) restore >&2 ;;
-  *) die "usage: install-cluster.sh prepare | prepare-single-node | restore" ;;
+  *) die "usage: install-cluster.sh prepare | prepare-single-node | store-image | restore" ;;
 esac

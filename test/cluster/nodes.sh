@@ -5,6 +5,7 @@
 #   nodes.sh leave           restores the single node, without enforcement
 #   nodes.sh partition NODE  disconnects node2 or node3, whose processes keep running
 #   nodes.sh power-off NODE  kills all processes of node2 or node3
+#   nodes.sh kill NODE ID    kills a container of any node
 #
 # `join` also reconnects and restarts nodes.
 set -euo pipefail
@@ -126,10 +127,14 @@ leave() {
 
 partition() { ip link set "$node_namespace" nomaster; }
 
+kill_container() { ctr_ tasks kill --signal SIGKILL "$1"; }
+
 ! foreign_cluster || die "nodes.sh changes only the cluster of this machine; unset KUBECONFIG"
 pid_of apiserver >/dev/null || die "The cluster is not running. Start it with: npm run cluster:up"
 case "$*" in
   join | leave) hold_cluster; "$1" ;;
   "partition node"[23] | "power-off node"[23]) hold_cluster; on_node "$2" "${1/-/_}" ;;
-  *) die "usage: nodes.sh join | leave | partition node2|node3 | power-off node2|node3" ;;
+  "kill node1 "*) hold_cluster; kill_container "$3" ;;
+  "kill node"[23]" "*) hold_cluster; on_node "$2" kill_container "$3" ;;
+  *) die "usage: nodes.sh join | leave | partition node2|node3 | power-off node2|node3 | kill NODE ID" ;;
 esac

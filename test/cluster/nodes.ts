@@ -2,6 +2,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import type { Pod } from "#kube/builtin.ts";
 import { kubectl } from "./support.ts";
 
 export const nodeNames = ["node1", "node2", "node3"] as const;
@@ -31,6 +32,13 @@ export const partitionNode = (node: ExtraNode) => nodesScript("partition", node)
 
 /** Kills all processes of a node, as a power failure would. */
 export const powerOffNode = (node: ExtraNode) => nodesScript("power-off", node);
+
+/** Kills a container from its node, which also works if its program has PID 1. */
+export function killContainer({ spec, status }: Pod, container: string): Promise<void> {
+  const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const id: string = Reflect.get(all.find(({ name }) => name === container) ?? {}, "containerID");
+  return nodesScript("kill", spec.nodeName ?? "", id.replace("containerd://", ""));
+}
 
 /** Drains a node as an administrator would, and then makes it schedulable again. */
 export async function drainNode(node: NodeName, timeout = "4m"): Promise<void> {

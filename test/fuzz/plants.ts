@@ -10,6 +10,7 @@ import { parseManifests } from "#cli/manifests/parse.ts";
 import { compileSelector } from "#controllers/scheduler/label-selector.ts";
 import { decodeCursor } from "#extension-api/logs/cursor.ts";
 import { parseLogQuery } from "#extension-api/logs/query.ts";
+import { createReceiver } from "#gateway/webhooks/receiver.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import { lifecycle } from "#machines/index.ts";
 import { readResults } from "#runtime/agent/batches/read-results.ts";
@@ -34,6 +35,7 @@ import { archiveFiles } from "./targets/archives.ts";
 import { batchResults } from "./targets/batch-results.ts";
 import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
+import { deliveries } from "./targets/deliveries.ts";
 import { dependencyFiles } from "./targets/dependency-files.ts";
 import { e2bRequests } from "./targets/e2b.ts";
 import { expressions } from "./targets/expressions.ts";
@@ -177,6 +179,10 @@ export const plants: Readonly<Record<string, Target>> = {
     connect: (socket) => session.connect({ ...socket, close: () => {} }),
   })),
   "the gateway accepts any token": gatewayRequests({ identify: async () => ({ username: "anyone" }) }),
+  "a delivery reports a run that was not stored": deliveries((deps) => async (request) => ({
+    ...(await createReceiver(deps)(request)),
+    status: 201,
+  })),
   "the E2B API accepts any key": e2bRequests({ authenticate: async () => ({ username: "anyone" }) }),
   "a snapshot's limits are ignored": snapshots((session, bytes) => unpackSnapshot(session, bytes)),
   "a page loses its first result": batchResults(async (...args) => {

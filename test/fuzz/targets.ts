@@ -5,6 +5,7 @@ import { archiveFiles } from "./targets/archives.ts";
 import { batchResults } from "./targets/batch-results.ts";
 import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
+import { deliveries } from "./targets/deliveries.ts";
 import { dependencyFiles } from "./targets/dependency-files.ts";
 import { e2bRequests } from "./targets/e2b.ts";
 import { expressions } from "./targets/expressions.ts";
@@ -34,6 +35,7 @@ export const targets: readonly Target[] = [
   bodies(),
   requests(),
   gatewayRequests(),
+  deliveries(),
   e2bRequests(),
   patches(),
   labelSelectors(),

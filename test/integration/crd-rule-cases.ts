@@ -230,6 +230,10 @@ const runtimeCases: Record<string, RuleCase> = {
     { replicas: 2, autoscaling: { minReplicas: 0, maxReplicas: 2 } },
     by("spec.replicas", /has no effect when autoscaling.minReplicas is set/),
   ),
+  "saveWorkspaces without a store": runtime(
+    { saveWorkspaces: true },
+    by("spec.saveWorkspaces", /requires an artifact store/),
+  ),
   "one Secret twice": runtime({ secrets: ["a", "a"] }, by("spec.secrets[1]", /Duplicate value/)),
   "a name that Pods have no room for": runtime({}, by("metadata.name", /Too long/), "a".repeat(41)),
 };
@@ -326,6 +330,12 @@ const workspaceCases: Record<string, RuleCase> = {
     spec: { runtime: "python" },
     old: { spec: { runtime: "bash" } },
     refused: by("spec.runtime", immutable),
+  },
+  "a restore into an existing workspace": {
+    kind: "PersistentWorkspace",
+    spec: { runtime: "bash", restoreFrom: { name: "old", archive: `a@sha256:${"0".repeat(64)}` } },
+    old: { spec: { runtime: "bash" } },
+    refused: by("spec.restoreFrom", immutable),
   },
   "another lifetime and policy later": {
     kind: "PersistentWorkspace",

@@ -111,3 +111,12 @@ test("an internal error while reading the Runtime is logged as an error, not as 
   await world.settle();
   expect(world.errors.splice(0)).toEqual([expect.stringContaining("TypeError: ours")]);
 });
+
+test("a Run does not use a Pod that is older than its Runtime's identity", async () => {
+  const identity = { serviceAccountName: "deployer" };
+  await world.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { identity } });
+  await world.settle();
+  await world.run("a", { identity: {} });
+  await world.elapse(60_000);
+  expect(await world.status("a")).toMatchObject({ phase: "Pending", reason: "NoReadyPods" });
+});

@@ -44,7 +44,7 @@ class Subject {
     const before = chart.persistence.restore(object.status);
     const { snapshot, taken } = step<AnyStateMachine>(chart.machine, before, { ...event, now });
     const status = chart.persistence.toStatus(snapshot);
-    if (snapshot.value !== before.value) {
+    if (snapshot.value !== before.value || (snapshot !== before && /^(SAVE|RESTORE)/.test(event.type))) {
       const { reason: stored } = status as { readonly reason?: string };
       const hasFailed = kind !== "WorkflowAction" && ["Failed", "Timeout"].includes(snapshot.value);
       const reason = hasFailed ? stored : stored === "BackingOff" ? event.reason : undefined;
@@ -101,9 +101,9 @@ describe.each(cases)("the timeline of $name", ({ kind, spec, events }) => {
     fc.assert(
       fc.property(writes, (list) => {
         const subject = new Subject(kind, spec);
-        // The releases without a history did not have PARENT_ENDING or SUPERSEDED.
+        // The releases without a history did not have these events.
         for (const { event, flag } of list)
-          subject.send(event, { isOld: flag && !/PARENT_ENDING|SUPERSEDED/.test(event.type) });
+          subject.send(event, { isOld: flag && !/PARENT_ENDING|SUPERSEDED|SAVE|RESTORE/.test(event.type) });
         const remaining = subject.happened.values();
         for (const { writer: _, ...entry } of subject.entries) {
           const fits = (real: TimelineEntry) =>

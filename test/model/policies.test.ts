@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { workspacePhases } from "#api/kinds/persistent-workspace.ts";
 import { workflowActionPhases } from "#api/kinds/workflow-action.ts";
-import { workspaceFinalizer } from "#api/labels.ts";
+import { annotations, workspaceFinalizer } from "#api/labels.ts";
 import { runPhases } from "#api/run-phases.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
 import { compileCel } from "#apiserver/cel/compile.ts";
@@ -172,11 +172,18 @@ const before = workspace({
   labels: { x: "y" },
 });
 const after = workspace({ deletionTimestamp: deleted, finalizers: ["a", "b"], labels: { x: "y" } });
-const onlyFinalizer = `an agent may only remove the finalizer ${workspaceFinalizer}`;
+const onlyFinalizer = `an agent may only remove the finalizer ${workspaceFinalizer}, or set the annotation ${annotations.transferReport}`;
 const onlyBound =
-  "an agent may only change a workspace that is bound to its Pod and is being deleted; this workspace is bound to Pod p";
+  "an agent may only change a workspace that is bound to its Pod and is being deleted, saved or restored; this workspace is bound to Pod p";
 const edit = (metadata: object, change: object = {}) =>
   workspace({ deletionTimestamp: deleted, finalizers: ["a", "b"], labels: { x: "y" }, ...metadata }, change);
+
+const saving = (metadata: object = {}) =>
+  workspace(
+    { finalizers: [workspaceFinalizer], ...metadata },
+    { status: { phase: "Bound", boundPod: "p", boundPodUID: "u", save: { request: "r" } } },
+  );
+const report = { annotations: { [annotations.transferReport]: "{}" } };
 
 const workspaceFence: Record<string, { request: Omit<Request, "username">; refused: string[] }> = {
   "the agent takes its finalizer away": { request: { object: after, oldObject: before, pod: own }, refused: [] },
@@ -194,7 +201,20 @@ const workspaceFence: Record<string, { request: Omit<Request, "username">; refus
   },
   "no one does while the workspace exists": {
     request: { object: workspace({}), oldObject: workspace({ finalizers: [workspaceFinalizer] }), pod: own },
+    refused: [onlyBound, onlyFinalizer],
+  },
+  "the agent reports a save": { request: { object: saving(report), oldObject: saving(), pod: own }, refused: [] },
+  "the agent of another Pod cannot report a save": {
+    request: { object: saving(report), oldObject: saving(), pod: { name: "q", uid: "v" } },
     refused: [onlyBound],
+  },
+  "a save allows no other annotation": {
+    request: { object: saving({ annotations: { a: "b" } }), oldObject: saving(), pod: own },
+    refused: [onlyFinalizer],
+  },
+  "a save does not allow removing the finalizer": {
+    request: { object: saving({ finalizers: [] }), oldObject: saving(), pod: own },
+    refused: [onlyFinalizer],
   },
   "another finalizer stays": {
     request: { object: edit({ finalizers: ["a"] }), oldObject: before, pod: own },

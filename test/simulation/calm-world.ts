@@ -10,12 +10,17 @@ import { runUntil } from "./simulate.ts";
 import { namespace, World } from "./world.ts";
 
 /** All components in virtual time, without faults or random users, and with one Runtime named `bash`. */
-export async function calmWorld(spec: Partial<RuntimeSpec>, podStartMs: number, archive?: SimArchive) {
+export async function calmWorld(
+  spec: Partial<RuntimeSpec>,
+  podStartMs: number,
+  archive?: SimArchive,
+  workspaceTtlSeconds?: number,
+) {
   const world = new World(1, new Set(faultKinds), archive);
   world.addRules(autoscalingRules(world, world.report));
   await world.user.of(namespaces).create({ metadata: { name: namespace } });
   const node = new SimNode(world, {}, podStartMs);
-  new Components(world, node, "cluster", {}).startAll();
+  new Components(world, node, "cluster", {}, workspaceTtlSeconds).startAll();
   await world.user.of(runtimes).create({
     metadata: { name: "bash", namespace },
     spec: { template: { spec: { containers: [{ name: "runtime", image: "bash:5" }] } }, ...spec },

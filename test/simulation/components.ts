@@ -15,9 +15,6 @@ import type { World } from "./world.ts";
 export const componentNames = ["scheduler", "controllers", "replicaSets", "node"] as const;
 export type ComponentName = (typeof componentNames)[number];
 
-/** TTL of a finished job's workspace, in seconds. */
-const workspaceTtlSeconds = 20;
-
 /** Longer than any controller outage, so that a Run's stored data is recorded before it is old enough to sweep. */
 const sweepIntervalMs = 60_000;
 /** How long a completed WorkflowAction is kept, in seconds. */
@@ -35,10 +32,13 @@ export class Components {
   readonly #node: SimNode;
   readonly #clusterUid: string;
   readonly #defect: Defect;
+  /** The TTL of a finished job's workspace. */
+  readonly #workspaceTtlSeconds: number;
   #controllers: Controllers | undefined;
   readonly #living = new Map<ComponentName, Life>();
 
-  constructor(world: World, node: SimNode, clusterUid: string, defect: Defect) {
+  constructor(world: World, node: SimNode, clusterUid: string, defect: Defect, workspaceTtlSeconds = 20) {
+    this.#workspaceTtlSeconds = workspaceTtlSeconds;
     this.#world = world;
     this.#node = node;
     this.#clusterUid = clusterUid;
@@ -89,7 +89,7 @@ export class Components {
       case "controllers": {
         const settings: ControllerSettings = {
           pool: { image: "kruntimes:simulation", clusterUid: this.#clusterUid, sweepIntervalMs },
-          workflow: { workspaceTtlSeconds },
+          workflow: { workspaceTtlSeconds: this.#workspaceTtlSeconds },
           actions: { ttlSeconds: actionTtlSeconds },
           archive: { clusterRetentionSeconds },
           // A periodic resync would hide a missing timer.

@@ -13,7 +13,7 @@ import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { noReferences } from "#runtime/references/port.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
-import type { ArtifactStore } from "#stores/port.ts";
+import type { Store } from "#stores/port.ts";
 import type { Defect } from "./defects.ts";
 import type { Life } from "./life.ts";
 import { nodeMachine, SimPod } from "./pod.ts";
@@ -78,7 +78,7 @@ export class SimNode {
   }
 
   /** Returns the store in a claim. */
-  storeOf(clusterUid: string, claim: string): ArtifactStore {
+  storeOf(clusterUid: string, claim: string): Store {
     const root = layout.claim(namespace, claim);
     const { random } = this.#world.faults.dice("reader of the store");
     return createFilesystemStore({ files: this.#claim(root), owner: { clusterUid, namespace }, random });
@@ -125,6 +125,15 @@ export class SimNode {
     pod.capacity = flags.self.capacity;
     const random = world.faults.dice(`random of ${life.name}`).random;
     const line = world.network.connect(life);
+    const store =
+      artifactRoot === undefined
+        ? undefined
+        : createFilesystemStore({
+            files: life.guard("store", this.#claim(artifactRoot)),
+            owner: { clusterUid: flags.clusterUid, namespace: flags.self.namespace },
+            random,
+            ...(volumeClaimName === undefined ? {} : { volumeClaimName }),
+          });
     const agent = createAgent(
       {
         client: createClient(
@@ -136,15 +145,8 @@ export class SimNode {
         executor: life.guard("executor", this.#defect.executor?.(pod.executor) ?? pod.executor),
         files: life.guard("files", this.#defect.files?.(pod.files) ?? pod.files),
         trees: memoryTrees(life.guard("files", pod.files)),
-        store:
-          artifactRoot === undefined
-            ? undefined
-            : createFilesystemStore({
-                files: life.guard("store", this.#claim(artifactRoot)),
-                owner: { clusterUid: flags.clusterUid, namespace: flags.self.namespace },
-                random,
-                ...(volumeClaimName === undefined ? {} : { volumeClaimName }),
-              }),
+        store,
+        savedWorkspaces: store?.workspaces,
         git: { fetch: () => Promise.reject(new Error("there is no git in the simulation")) },
         references: noReferences,
         // Only Bash functions are simulated, and their workers do not connect to this port.

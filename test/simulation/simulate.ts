@@ -13,6 +13,7 @@ import { progressProblem } from "./guarantees/progress.ts";
 import { resultRules } from "./guarantees/results.ts";
 import { retryRules } from "./guarantees/retries.ts";
 import { timeoutRules } from "./guarantees/timeouts.ts";
+import { scheduledTimeRule, unreportedResults } from "./guarantees/unattended.ts";
 import { actionRules } from "./rules/actions.ts";
 import { withArchiveRules } from "./rules/archive.ts";
 import { artifactRules } from "./rules/artifacts.ts";
@@ -117,6 +118,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     idleness,
     resultRules(world),
     timeoutRules(world),
+    scheduledTimeRule(world),
     cleanupRules(world),
     retryRules(world),
     discardedAttemptRules(world),
@@ -157,7 +159,11 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
         ? unsettledBatches(world, (claim) => node.storeOf(system.metadata.uid, claim))
         : options.functions
           ? unsettledFunctions(world)
-          : [...schedules.unsettled(), ...(await unsettled(world, [...node.pods.values()]))],
+          : [
+              ...schedules.unsettled(),
+              ...unreportedResults(world),
+              ...(await unsettled(world, [...node.pods.values()])),
+            ],
     );
   }
   if (world.violations.length === 0) {

@@ -12,8 +12,16 @@ function run(...command: readonly string[]): void {
 }
 
 /** Mounts a tmpfs of the given size on an existing directory. */
-export function mountTmpfs(directory: string, sizeBytes: number): void {
-  run("mount", "-t", "tmpfs", "-o", `size=${sizeBytes},mode=0777`, "tmpfs", directory);
+export function mountTmpfs(directory: string, sizeBytes: number, inodes?: number): void {
+  run(
+    "mount",
+    "-t",
+    "tmpfs",
+    "-o",
+    `size=${sizeBytes},mode=0777${inodes ? `,nr_inodes=${inodes}` : ""}`,
+    "tmpfs",
+    directory,
+  );
 }
 
 /** Bind-mounts `from` on `directory`. The mount has the same device number as its parent. */

@@ -6,6 +6,7 @@ const runSetup = (debianPackage: string): string => `Run \`scripts/setup.sh ${de
 
 /** The advice for programs that are not named like a Debian package. */
 const advice: Readonly<Record<string, string>> = {
+  amtool: runSetup("prometheus-alertmanager"),
   initdb: runSetup("postgresql"),
   micromamba: "Install it from https://mamba.readthedocs.io.",
   rustup: "Install it from https://rustup.rs.",

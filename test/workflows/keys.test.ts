@@ -22,6 +22,7 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
     "Workflow.defaults",
     "job.defaults",
     "job.resources",
+    "job.identity",
     "job.container",
     "job.services",
     "step.shell",
@@ -36,6 +37,7 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
   ],
   "is another spelling of a generated key or action": ["Workflow.true", "WorkflowRun.shutdown"],
   "only matters for deletions, which test/simulation generates": [
+    "Workflow.ttlSecondsAfterFinished",
     "WorkflowRun.ttlSecondsAfterFinished",
     "WorkflowAction.workflowRef.uid",
   ],

@@ -18,6 +18,8 @@ export interface TestCluster {
   tick(): Promise<void>;
   /** Returns the scenario's run, and the runs that it has called. */
   workflowRuns(): readonly WorkflowRun[];
+  /** Deletes the shared Pods gracefully. */
+  replacePods?(): Promise<void>;
   /** Returns the executions since the previous call. */
   takeExecutions(): Promise<string[]>;
 }
@@ -69,6 +71,7 @@ async function playAttempt(
   const start = cluster.now();
   const pending = [...(attempt.actions ?? [])];
   const answered = new Set<string>();
+  let { replacePodsAtMs = Infinity } = attempt;
   let lastChange = { versions: "", at: start };
   while (cluster.now() - lastChange.at < cluster.stuckAfterMs) {
     await cluster.tick();
@@ -78,6 +81,10 @@ async function playAttempt(
       return { ...status, executions: await cluster.takeExecutions() };
     const due = pending[0] && cluster.now() - start >= pending[0].atMs && pending.shift();
     if (due) await act(cluster, actionsOf(attempt, name).timed(due));
+    if (cluster.now() - start >= replacePodsAtMs) {
+      replacePodsAtMs = Infinity;
+      await cluster.replacePods?.();
+    }
     for (const run of family) await answerGates(cluster, run, attempt, answered);
     const versions = family.map(({ metadata }) => metadata.resourceVersion).join();
     if (versions !== lastChange.versions) lastChange = { versions, at: cluster.now() };

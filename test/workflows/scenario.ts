@@ -14,6 +14,8 @@ export interface Attempt {
   readonly retry?: RetrySpec;
   /** In order of time, which counts from the start of the attempt. Actions after its end are dropped. */
   readonly actions?: readonly TimedAction[];
+  /** When the shared Pods are deleted gracefully, so that their jobs move. */
+  readonly replacePodsAtMs?: number;
   /** How the gates with each step ID are answered. The default is `yes`. */
   readonly answers?: Readonly<Record<string, "yes" | "no" | "reject">> | undefined;
 }

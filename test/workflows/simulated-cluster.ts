@@ -1,7 +1,9 @@
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches, workflowRuns } from "#api/resources.ts";
-import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { isIsolated } from "#controllers/pods.ts";
+import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { calmWorld } from "#test/simulation/calm-world.ts";
+import { restoreRules } from "#test/simulation/rules/restores.ts";
 import { storeIn } from "#test/simulation/workloads/pools.ts";
 import { namespace, resourceOf } from "#test/simulation/world.ts";
 import { ExecutionLog } from "./executions.ts";
@@ -10,7 +12,12 @@ import type { ProgramOptions } from "./generator/program.ts";
 import { play, type TestCluster } from "./play.ts";
 import type { Scenario } from "./scenario.ts";
 
-export const simulatedOptions: ProgramOptions = { name: "flow", runtimes: ["bash"], approvers: true };
+export const simulatedOptions: ProgramOptions = {
+  name: "flow",
+  runtimes: ["bash"],
+  approvers: true,
+  replacesPods: true,
+};
 
 /** The typical time in which one simulated component reacts to another. */
 export const simulatedLatencyMs = 30;
@@ -22,8 +29,12 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
     capacity: { resources: { runs: 64 } },
     isolatedPods: { max: 64 },
     artifactStore: storeIn("artifacts"),
+    saveWorkspaces: true,
+    // Longer than any step.
+    drain: { timeout: "1h" },
   };
-  using calm = await calmWorld(runtime, 10);
+  // No workspace expires before a Retry from the failed step.
+  using calm = await calmWorld(runtime, 10, undefined, 86_400);
   const { world } = calm;
   await world.user.of(persistentVolumeClaims).create({
     metadata: { name: "artifacts", namespace },
@@ -31,7 +42,7 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
   });
   await calm.elapse(1000);
   const log = new ExecutionLog();
-  world.addRules({
+  world.addRules(restoreRules(world, world.report), {
     start({ request, script }) {
       const run = world.runOf(request.runUid);
       if (run && !run.spec.mode?.task?.chunk) log.addScript(run, script.outputs.saw ?? "");
@@ -48,6 +59,9 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
     now: () => world.clock.now(),
     tick: () => calm.elapse(50),
     workflowRuns: () => world.objects(workflowRuns),
+    async replacePods() {
+      for (const pod of calm.pods()) if (!isIsolated(pod)) await world.user.of(pods).delete(pod.metadata);
+    },
     takeExecutions: async () => log.take(),
   };
   try {

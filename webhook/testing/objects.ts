@@ -73,6 +73,7 @@ export const lookups = (given: Partial<Lookups>): Lookups => ({
   runtime: never("a Runtime"),
   workspace: never("a workspace"),
   workflowRun: never("a WorkflowRun"),
+  workflowRunWithJobs: never("a WorkflowRun"),
   workflow: never("a Workflow"),
   action: never("an Action"),
   workflowPage: async () => ({ items: [], metadata: {} }),

@@ -14,10 +14,27 @@ export interface KnownStep {
   readonly outputs?: readonly string[] | undefined;
 }
 
+/** Returns the members of `run` that follow from `spec.scheduledTime`. They are empty in a run that was not scheduled. */
+export const scheduleValues = (scheduledTime = "") => ({
+  "scheduled-time": scheduledTime,
+  "scheduled-date": scheduledTime.slice(0, "YYYY-MM-DD".length),
+});
+
+const scheduleNames = Object.keys(scheduleValues());
+
+/** The part of the `run` context that is known before the WorkflowRun exists. */
+export const scheduledRunContext: Shape = membersOf(
+  "property",
+  scheduleNames.map((name) => [name, leaf]),
+);
+
 /** The `run` context, which describes the WorkflowRun. */
 export const runContext: Shape = membersOf(
   "property",
-  ["name", "uid", "namespace", "workflow", "attempt", "reason", "message"].map((name) => [name, leaf]),
+  ["name", "uid", "namespace", "workflow", "attempt", "reason", "message", ...scheduleNames].map((name) => [
+    name,
+    leaf,
+  ]),
 );
 
 /** `job`: the current job. `status` is `success`, `failure` or `cancelled`, as on GitHub. */

@@ -8,6 +8,7 @@ import {
   type NeededJob,
   needsContext,
   runContext,
+  scheduledRunContext,
   stepsContext,
   strategyContext,
 } from "./contexts.ts";
@@ -39,6 +40,8 @@ export function workflowScopes(inputs: readonly string[], jobs: readonly NeededJ
     outputs: scope("a workflow's outputs", { ...known, jobs: jobsContext(jobs) }),
   };
 }
+
+export const scheduleScope: Scope = scope("a schedule's inputs", { run: scheduledRunContext });
 
 /** The scopes of the steps in a job or an Action. */
 export interface StepScopes {

@@ -19,6 +19,7 @@ export const batchJob: JobKind<BatchWork> = {
   rejectedFields: {
     with: "Use env to set variables. The with field only passes inputs to a called Workflow.",
     outputs: `Remove it. The job has the outputs ${batchOutputs.join(", ")}.`,
+    identity: "Use a job with steps. The items of a Batch cannot have an identity.",
     isolation: "Remove it. The items of a Batch run in shared Pods.",
     timeout: "Set batch.itemTimeout, or the timeout of the WorkflowRun.",
   },

@@ -14,6 +14,7 @@ export const callJob: JobKind<WorkflowWork> = {
     "runs-on": "Remove it. Each job in the called Workflow sets its own runs-on.",
     env: "Pass values in `with`. The called Workflow has its own env.",
     outputs: "Remove it. The job gets its outputs from the called Workflow.",
+    identity: "Set identity on the jobs of the called Workflow.",
     isolation: "Set isolation on the jobs of the called Workflow.",
     resources: "Set resources on the jobs of the called Workflow.",
     timeout: "Set timeout on the jobs or steps of the called Workflow.",

@@ -44,7 +44,7 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
     errors.push(...wrong);
     return { ...step, artifacts: references };
   });
-  const { resources, isolation } = job;
+  const { resources, isolation, identity } = job;
   const host = job.host === undefined ? undefined : compileTemplate(job.host, scopes.head, under(path, "runs-on"));
   const image = compileTemplate(job["runs-on"] ?? "", scopes.head, at).template;
   return {
@@ -53,6 +53,7 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
       runsOn,
       ...(resources && { resources }),
       ...(isolation && { isolation }),
+      ...(identity && { identity }),
       ...(isImage && { isImage }),
       // Earlier versions ignored runs-on next to a container, so an invalid value cannot be an error.
       ...(host?.errors.length === 0 && { host: { runsOn: host.template, image } }),

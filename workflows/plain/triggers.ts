@@ -32,6 +32,14 @@ const Schedule = Type.Object(
 );
 export type Schedule = Static<typeof Schedule>;
 
+const WebhookTrigger = optional({
+  if: Type.Union([text, Type.Boolean()]),
+  inputs: mapOf(Type.Union([text, Type.Number(), Type.Boolean()])),
+  key: text,
+  duplicateWindow: text,
+});
+export type WebhookTrigger = Static<typeof WebhookTrigger>;
+
 const inputs = mapOf(
   optional({
     type: oneOf("string", "number", "boolean", "choice"),
@@ -46,10 +54,11 @@ const outputs = mapOf(Type.Object({ value: text, description: Type.Optional(text
 const On = optional(
   {
     schedule: Type.Array(Schedule, { maxItems: 16 }),
+    webhook: WebhookTrigger,
     workflow_dispatch: optional({ inputs }),
     workflow_call: optional({ inputs, outputs }),
   },
-  "schedule, workflow_dispatch or workflow_call, as described in the workflows guide. For any other event, create a WorkflowRun",
+  "schedule, webhook, workflow_dispatch or workflow_call, as described in the workflows guide. For any other event, create a WorkflowRun",
 );
 
 type Spec = Pick<WorkflowSpec, "on" | "true" | "inputs" | "outputs">;
@@ -71,7 +80,14 @@ export function plainTriggers(spec: Spec, path = "spec", errors: FieldError[] = 
   const on: Static<typeof On> = hasForm(On, map, { path: at, errors }) ? map : {};
   return {
     schedule: on.schedule ?? [],
+    webhook: on.webhook,
     inputs: { ...on.workflow_call?.inputs, ...on.workflow_dispatch?.inputs, ...spec.inputs },
     outputs: { ...on.workflow_call?.outputs, ...spec.outputs },
   };
+}
+
+/** Returns a trigger that starts runs without the permissions of the Workflow's author, if the Workflow has one. */
+export function automaticTrigger(spec: Spec): "schedule" | "webhook" | undefined {
+  const { schedule, webhook } = plainTriggers(spec);
+  return schedule.length > 0 ? "schedule" : webhook && "webhook";
 }

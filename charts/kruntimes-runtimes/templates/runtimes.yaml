@@ -14,7 +14,7 @@ spec:
   {{- if not (or (kindIs "invalid" $runtime.replicas) (hasKey ($runtime.autoscaling | default dict) "minReplicas")) }}
   replicas: {{ $runtime.replicas }}
   {{- end }}
-  {{- range $field := list "autoscaling" "isolatedPods" "rollout" "disruptionBudget" "agent" "defaultLimits" }}
+  {{- range $field := list "autoscaling" "isolatedPods" "rollout" "disruptionBudget" "agent" "defaultLimits" "identity" }}
   {{- with get $runtime $field }}
   {{ $field }}:
     {{- toYaml . | nindent 4 }}
@@ -35,6 +35,9 @@ spec:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   {{- with $store := include "runtimes.storeKind" $ }}
+  {{- if $.Values.artifacts.saveWorkspaces }}
+  saveWorkspaces: true
+  {{- end }}
   artifactStore:
     {{- if not (kindIs "invalid" $.Values.artifacts.logBudgetBytes) }}
     logBudgetBytes: {{ int64 $.Values.artifacts.logBudgetBytes }}

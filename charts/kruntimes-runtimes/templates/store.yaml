@@ -56,6 +56,9 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if .Values.artifacts.saveWorkspaces }}
+      terminationGracePeriodSeconds: {{ $store.shutdownSeconds | default 660 }}
+      {{- end }}
       securityContext: { fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch }
       {{- with include "runtimes.podPlacement" (dict "root" . "pod" $store) | trim }}
       {{- . | nindent 6 }}
@@ -65,6 +68,7 @@ spec:
           {{- include "runtimes.image" (dict "root" . "image" $store.image) | nindent 10 }}
           # A directory is a bucket. Metadata is kept in files, because extended attributes are too small for large objects on
           # ext4, and many backup tools omit them. versitygw leaves the metadata of uploaded parts behind, so a loop deletes it.
+          # The second loop logs the usage of the volume for krt doctor.
           command:
             - sh
             - -ec
@@ -74,6 +78,10 @@ spec:
                 find /data/metadata/artifacts/.sgwtmp/multipart -mindepth 1 -maxdepth 1 -mtime +1 -exec rm -rf {} + 2>/dev/null || true
                 sleep 3600
               done &
+              while :; do
+                stat -f -c 'volume: %a of %b blocks and %d of %c inodes are free' /data || true
+                sleep 60
+              done &
               exec versitygw --port :7070 --health /health --quiet posix --sidecar /data/metadata /data/buckets
           env:
             {{- range list "ACCESS_KEY_ID" "SECRET_ACCESS_KEY" }}
@@ -81,6 +89,20 @@ spec:
               valueFrom:
                 secretKeyRef: { name: {{ include "runtimes.storeSecret" $ }}, key: AWS_{{ . }} }
             {{- end }}
+          {{- if .Values.artifacts.saveWorkspaces }}
+          # A drain evicts the store together with the Pods that need it. Agents rewrite a marker every 5 seconds while they have
+          # pending saves. The first wait also gives a controller that was evicted too the time to request those saves.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - |
+                    markers() { stat -c '%n %Y' /data/buckets/artifacts/runs/_workspaces-*/*.pending 2>/dev/null; }
+                    before=none
+                    while [ "$before" != "$(markers)" ]; do before=$(markers); sleep 30; done
+          {{- end }}
           ports:
             - { name: s3, containerPort: 7070 }
           readinessProbe:
@@ -106,6 +128,10 @@ kind: Service
 metadata:
   {{- $metadata | nindent 2 }}
 spec:
+  {{- if .Values.artifacts.saveWorkspaces }}
+  # Agents must reach the store while it is terminating.
+  publishNotReadyAddresses: true
+  {{- end }}
   selector:
     {{- include "runtimes.storeSelector" . | nindent 4 }}
   ports:

@@ -41,6 +41,35 @@ groups:
         for: 0m
         labels: { severity: warning }
         annotations: { summary: "An artifact store is unavailable or is rejecting requests." }
+      # The kubelet exports the usage of volumes. The last clause selects the namespaces that have Runtimes.
+      - alert: KruntimesStoreFillingUp
+        expr: >-
+          min by (namespace, persistentvolumeclaim) (
+          kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"store-.+"} / kubelet_volume_stats_capacity_bytes < 0.2
+          or kubelet_volume_stats_inodes_free{persistentvolumeclaim=~"store-.+"} / kubelet_volume_stats_inodes < 0.2)
+          and on (namespace) label_replace(kruntimes_runtime_desired_replicas, "namespace", "$1", "runtime_namespace", "(.+)")
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "The artifact store in namespace {{ $labels.namespace }} is more than 80% full." }
+      - alert: KruntimesTooManyObjects
+        expr: >-
+          sum(max by (kind) (kruntimes_stored_objects)) > 50000
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "The cluster has more than 50,000 Runs, WorkflowRuns and Batches." }
+      - alert: KruntimesWorkflowFailing
+        expr: >-
+          max by (workflow_namespace, workflow) (kruntimes_workflow_failing) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "Workflow {{ $labels.workflow_namespace }}/{{ $labels.workflow }} is failing." }
+      - alert: KruntimesScheduleMissed
+        expr: >-
+          max by (workflow_namespace, workflow) (kruntimes_workflow_schedule_delay_seconds) > 600
+        for: 0m
+        labels: { severity: warning }
+        annotations:
+          { summary: "Workflow {{ $labels.workflow_namespace }}/{{ $labels.workflow }} missed a scheduled time." }
       - alert: KruntimesRuntimeDegraded
         expr: >-
           sum(kruntimes_runtimes{state="degraded"}) > 0

@@ -10,11 +10,13 @@ import { newestFirst, otherWaits, waitingGates } from "../model/list-filters.ts"
 import { listPath, withQuery } from "../model/paths.ts";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ArchiveError, ErrorMessage } from "../parts/error-message.tsx";
+import { LastResult } from "../parts/last-result.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { plottedRuns, RunPlot } from "../parts/run-plot.tsx";
 import { Scheduled } from "../parts/scheduled.tsx";
 import { StartForm } from "../parts/start-form.tsx";
 import { Table } from "../parts/table.tsx";
+import { Ago } from "../parts/time.tsx";
 import { WorkflowGraph } from "../parts/workflow-graph.tsx";
 import { workflowRunColumns } from "./workflow-runs.tsx";
 
@@ -48,6 +50,13 @@ function WorkflowDetails({ workflow: { metadata, spec, status } }: { readonly wo
   return (
     <>
       <h1>{name}</h1>
+      <p class="facts">
+        <span>
+          Last result: {status?.lastRun ? <LastResult metadata={metadata} status={status} /> : "none"}{" "}
+          <Ago time={status?.lastRun?.completionTime} />
+        </span>
+        <span>Last success: {status?.lastSuccessTime ? <Ago time={status.lastSuccessTime} /> : "never"}</span>
+      </p>
       {invalid !== undefined && (
         <p class="notice bad">
           <strong>This Workflow is invalid.</strong> {invalid.message}

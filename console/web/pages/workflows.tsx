@@ -1,5 +1,6 @@
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { LastResult } from "../parts/last-result.tsx";
 import { nameColumn, ObjectList } from "../parts/object-list.tsx";
 import { Scheduled } from "../parts/scheduled.tsx";
 import type { Column } from "../parts/table.tsx";
@@ -14,6 +15,11 @@ const columns: readonly Column<Workflow>[] = [
   { title: "Inputs", wide: true, cell: ({ spec }) => ownInputs(spec).join(", ") },
   { title: "Schedule", wide: true, cell: ({ status }) => status?.schedule },
   { title: "Next run", cell: ({ status }) => status?.nextScheduleTime && <Scheduled time={status.nextScheduleTime} /> },
+  {
+    title: "Last result",
+    cell: ({ metadata, status }) => status && <LastResult metadata={metadata} status={status} />,
+  },
+  { title: "Last success", wide: true, cell: ({ status }) => <Ago time={status?.lastSuccessTime} /> },
   { title: "Created", wide: true, cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
 

@@ -104,6 +104,7 @@ function historyEntry({ action, rerun, now }: ActionRequest, { snapshot, gates =
     attempt: snapshot.context.status.attempt ?? 1,
     ...(gates.length > 0 && { gates: clip(listOf(gates.map(({ node }) => node.name)), 512) }),
     ...(planned?.ok && planned.changed.size > 0 && { changedInputs: true }),
+    ...(planned?.ok && (planned.fromStep?.continuations.size ?? 0) > 0 && { fromFailedStep: true }),
   };
 }
 

@@ -11,7 +11,7 @@ import { memberOf } from "#workflows/values.ts";
 /** The Batch that a job or an instance continues, by its ID. It is undefined if all items must run again. */
 export type ContinuedBatches = ReadonlyMap<string, Reopening["batch"]>;
 
-interface PlannedRetry {
+export interface PlannedRetry {
   readonly plan: WorkflowPlan;
   readonly jobs: Readonly<Record<string, JobStatus>>;
   readonly set: ReadonlyMap<string, Rerun>;

@@ -74,6 +74,7 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
       outputsUseChangedInputs: outputsUseInputs(plan, changed),
       // A restored run has no Runs for the jobs that it kept, but the archive has preserved their artifacts.
       missingArtifact: missingArtifact(plan, jobs, set, run.status?.restoredFrom ? undefined : storeEntries),
+      cannotContinue: rerun.fromStep?.obstacle,
       addedBytes,
       freeBytes: freeBytesForInputs(run.status),
     };

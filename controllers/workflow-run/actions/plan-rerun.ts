@@ -1,4 +1,5 @@
 import type { Batch } from "#api/kinds/batch.ts";
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { JobStatus, Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
@@ -10,6 +11,7 @@ import { overrideInputs } from "#workflows/run-inputs.ts";
 import { runValues } from "#workflows/values.ts";
 import { bytesOf } from "../status/budget.ts";
 import { type ContinuedBatches, continuedBatches } from "./failed-items.ts";
+import { type ContinuedJobs, continuedJobs } from "./failed-steps.ts";
 import { reopenJobs } from "./reopen.ts";
 
 /** The fields of the status that change with the inputs. */
@@ -33,6 +35,8 @@ export type RerunPlan =
       readonly given: InputFields;
       /** Present if the Retry sets `failedItems`. */
       readonly continued: ContinuedBatches | undefined;
+      /** Present if the Retry sets `fromFailedStep`. */
+      readonly fromStep: ContinuedJobs | undefined;
       readonly addedBytes: number;
     };
 
@@ -42,7 +46,15 @@ export function planRerun(
   plan: WorkflowPlan,
   options: WorkflowActionSpec["retry"],
   selector: NodeFieldSelector | undefined,
-  { now, batches = [] }: { readonly now: number; readonly batches?: readonly Batch[] },
+  {
+    now,
+    batches = [],
+    jobWorkspaces = [],
+  }: {
+    readonly now: number;
+    readonly batches?: readonly Batch[];
+    readonly jobWorkspaces?: readonly PersistentWorkspace[];
+  },
 ): RerunPlan {
   const { restartSuccessful = false, inputs = {} } = options ?? {};
   const { jobs = {}, attempt = 1 } = run.status ?? {};
@@ -55,11 +67,15 @@ export function planRerun(
   if (!chosen.ok) return chosen;
   const { set } = chosen;
   const continued = options?.failedItems ? continuedBatches({ plan, jobs, set, changed }, batches) : undefined;
-  const next = reopenJobs(jobs, set, attempt + 1, now, { plan, continued });
+  const fromStep = options?.fromFailedStep
+    ? continuedJobs({ plan, jobs, set, changed }, run, values, jobWorkspaces)
+    : undefined;
+  const keptBy = (id: string) => ({ batch: continued?.get(id), continuation: fromStep?.continuations.get(id) });
+  const next = reopenJobs(jobs, set, attempt + 1, now, { plan, keptBy });
   const given = changed.size > 0 ? { inputs: { ...override.given }, ...derivedFromInputs(plan, values) } : {};
   // The jobs may be stored in pages, so the space that they free is not available for the inputs.
   const addedBytes = bytesOf(given) + Math.max(0, bytesOf(next) - bytesOf(jobs));
-  return { ok: true, plan, set, jobs, next, changed, given, continued, addedBytes };
+  return { ok: true, plan, set, jobs, next, changed, given, continued, fromStep, addedBytes };
 }
 
 function derivedFromInputs({ runName }: WorkflowPlan, values: RunValues): InputFields {

@@ -1,4 +1,5 @@
 import type { Batch } from "#api/kinds/batch.ts";
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { rejectionOf } from "#controllers/workflow-action/index.ts";
@@ -18,6 +19,7 @@ export interface RetryTarget {
   readonly revision: ControllerRevision | undefined;
   readonly runUids: readonly string[];
   readonly batches: readonly Batch[];
+  readonly jobWorkspaces?: readonly PersistentWorkspace[];
 }
 
 /** Returns the result that the controller would give a Retry. */

@@ -9,9 +9,11 @@ import { chainOf, type JobPlan, type WorkflowPlan } from "#workflows/plan.ts";
 import { instanceKeys, type Placed, type Rerun } from "#workflows/retry-set.ts";
 import { memberOf } from "#workflows/values.ts";
 import { newInstance, stillFormer } from "../job/instances.ts";
-import type { ContinuedBatches } from "./failed-items.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
+
+/** Returns what a job or an instance keeps from its last attempt. */
+type KeptBy = (id: string) => Pick<Reopening, "batch" | "continuation">;
 
 /**
  * Returns the jobs of a retried run. The jobs in the retry set get another attempt, and the other jobs are unchanged.
@@ -25,7 +27,7 @@ export function reopenJobs(
   set: ReadonlyMap<string, Rerun>,
   runAttempt: number,
   now: number,
-  { plan, continued = new Map() }: { readonly plan: WorkflowPlan; readonly continued?: ContinuedBatches | undefined },
+  { plan, keptBy }: { readonly plan: WorkflowPlan; readonly keptBy?: KeptBy },
 ): Record<string, JobStatus> {
   const next = { ...jobs };
   for (const [id, rerun] of set) {
@@ -34,11 +36,11 @@ export function reopenJobs(
     const keys = instanceKeys(jobs, id);
     for (const key of keys) delete next[key];
     const job = plan.jobs.get(id);
-    if (keys.length > 0) Object.assign(next, reopenMatrix(jobs, id, old, rerun, { runAttempt, now, job, continued }));
+    if (keys.length > 0) Object.assign(next, reopenMatrix(jobs, id, old, rerun, { runAttempt, now, job, keptBy }));
     else
       next[id] =
         job?.strategy === undefined
-          ? reopenJob(job, old, { runAttempt, batch: continued.get(id) })
+          ? reopenJob(job, old, { runAttempt, ...keptBy?.(id) })
           : reopenGroup(old, runAttempt);
   }
   return next;
@@ -54,12 +56,12 @@ function reopenMatrix(
     runAttempt,
     now,
     job,
-    continued,
+    keptBy,
   }: {
     readonly job: JobPlan | undefined;
     readonly runAttempt: number;
     readonly now: number;
-    readonly continued: ContinuedBatches;
+    readonly keptBy: KeptBy | undefined;
   },
 ): Jobs {
   const instances = instanceKeys(jobs, id).flatMap((key) => {
@@ -77,7 +79,7 @@ function reopenMatrix(
     const instance = from === undefined ? undefined : memberOf(jobs, from);
     if (instance === undefined) return newInstance(group, values);
     return runs
-      ? reopenJob(job, instance, { runAttempt, matrixAttempt: highest + 1, batch: continued.get(from ?? "") })
+      ? reopenJob(job, instance, { runAttempt, matrixAttempt: highest + 1, ...keptBy?.(from ?? "") })
       : instance;
   };
   const placed = rerun.map((each, index) => [instanceKey(id, index), reopenInstance(each)] as const);

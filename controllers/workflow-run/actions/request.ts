@@ -1,4 +1,5 @@
 import type { Batch } from "#api/kinds/batch.ts";
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { TakenTransition } from "#machines/lib/settle.ts";
@@ -21,6 +22,8 @@ export interface ActionTarget extends Pick<RunContext, "run" | "root" | "heldBy"
   readonly runUids?: readonly string[];
   /** The child Batches that exist. */
   readonly batches?: readonly Batch[];
+  /** The workspaces of the run's jobs that exist. */
+  readonly jobWorkspaces?: readonly PersistentWorkspace[];
   readonly waitingBelow?: RunContext["waitingBelow"];
   /** Returns the outputs that the run reports if it ends now. */
   outputsSoFar?(status: Pick<WorkflowRunStatus, "jobs">): { outputs?: Record<string, string> };
@@ -32,6 +35,7 @@ export const actionTarget = (context: RunContext): ActionTarget => ({
   isGraphUnavailable: context.source.kind === "unavailable",
   runUids: allOwned(context.runs).map(({ metadata }) => metadata.uid),
   batches: allOwned(context.batches),
+  jobWorkspaces: allOwned(context.workspaces),
   outputsSoFar: (status) => outputsSoFar(context, status),
 });
 

@@ -6,6 +6,7 @@ import { listOf } from "#workflows/field-error.ts";
 import { instanceKey } from "#workflows/matrix.ts";
 import { instanceKeys, type Rerun } from "#workflows/retry-set.ts";
 import type { ContinuedBatches } from "./failed-items.ts";
+import type { ContinuedJobs } from "./failed-steps.ts";
 import type { RerunPlan } from "./plan-rerun.ts";
 import type { ActionRequest, Applied } from "./request.ts";
 
@@ -21,7 +22,7 @@ export function retry(request: ActionRequest): Applied {
 
 /** Names the jobs that an accepted Retry runs again. By default, the list is short enough for a status. */
 export function describeRerun(request: ActionRequest, maxNames?: number): string {
-  const { jobs, set, next, continued } = acceptedPlan(request);
+  const { jobs, set, next, continued, fromStep } = acceptedPlan(request);
   const left = Object.entries(next)
     .filter(([, job]) => job.instances === undefined && failsRun(job))
     .map(([id]) => id);
@@ -29,6 +30,7 @@ export function describeRerun(request: ActionRequest, maxNames?: number): string
   return [
     whatRuns(jobs, set, maxNames),
     ...(continued ? whichItems(continued) : []),
+    ...(fromStep ? [whichSteps(fromStep, maxNames)] : []),
     ...(left.length > 0 ? [warning] : []),
   ].join("; ");
 }
@@ -48,6 +50,15 @@ function whichItems(continued: ContinuedBatches): string[] {
     ...(some.length > 0 ? [`only the failed items run in: ${listOf(some)}`] : []),
     ...(all.length > 0 ? [`all items run, because the earlier results cannot be reused, in: ${listOf(all)}`] : []),
   ];
+}
+
+function whichSteps({ continuations }: ContinuedJobs, maxNames?: number): string {
+  if (continuations.size === 0) return "every job starts from its first step";
+  const names = [...continuations].map(([id, { steps }]) => {
+    const next = steps.find(({ phase }) => phase === "Waiting");
+    return next ? `${id}/${next.name}` : `the end of ${id}`;
+  });
+  return `the run continues from ${listOf(names, maxNames)}; files and variables from the failed attempt remain, and its background processes have stopped`;
 }
 
 function whatRuns(

@@ -16,6 +16,7 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, isForbidden, isNotFound, isOverQuota, StatusError } from "#kube/transport.ts";
+import { workspaceDueTime } from "#machines/job/retry.ts";
 import { clip } from "#machines/lib/text.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import { childWorkspace } from "#workflows/child-workspace.ts";
@@ -23,7 +24,7 @@ import { groupsAround } from "../concurrency/members.ts";
 import { childKinds } from "../job/child-kinds.ts";
 import { type JobContext, storedJobContext } from "../job/context.ts";
 import { podOf } from "../job/pod.ts";
-import { runtimeNameOf } from "../job/workspace.ts";
+import { ownWorkspace, runtimeNameOf } from "../job/workspace.ts";
 import type { ObservedState } from "../run/context.ts";
 import type { Effect } from "../run/effects.ts";
 import { buildRun } from "../step/build-run.ts";
@@ -79,13 +80,14 @@ export function createEffects(
         return options.freeze(observed.run, effect.name);
       case "createWorkspace": {
         const context = contextOf(observed, effect.job);
-        if (context === undefined) return;
+        if (context === undefined || !context.hasPassed(workspaceDueTime(context.jobStatus))) return;
         const { attempt, collision } = effect;
         const runtime = runtimeNameOf(context);
         if (!runtime.ok) return;
         const job = { id: effect.job, runsOn: runtime.value };
-        const planned = podOf(context, runtime.value);
-        const input = { owner: observed.run, job, jobAttempt: attempt, collision };
+        const { savedFiles: archive, opened } = context.jobStatus;
+        const planned = archive === undefined ? podOf(context, runtime.value) : ({ ok: true, pod: undefined } as const);
+        const input = { owner: observed.run, job, jobAttempt: attempt, collision, opened, archive };
         const workspace = childWorkspace({ ...input, pod: planned.ok ? planned.pod : undefined });
         // The Runtime has changed since the job was checked.
         if (!planned.ok) return refuse(observed, workspace, planned.message);
@@ -96,6 +98,11 @@ export function createEffects(
           throw new Error(`a PersistentWorkspace named ${workspace.metadata.name} has a different owner`);
         }
         return;
+      }
+      case "saveWorkspace": {
+        const context = contextOf(observed, effect.job);
+        const workspace = context && ownWorkspace(context);
+        return workspace && setSave(workspace, true);
       }
       case "createRun": {
         const context = contextOf(observed, effect.job);
@@ -203,7 +210,14 @@ export function createEffects(
     }
   }
 
-  /** Deleting a workspace releases its dedicated Pod. */
+  function setSave(workspace: PersistentWorkspace, save: true | null): Promise<void> {
+    return patchChild(workspaceClient, informers.workspaces, workspace, {
+      metadata: { uid: workspace.metadata.uid },
+      spec: { save },
+    });
+  }
+
+  /** Deleting a workspace releases its Pod. */
   async function deleteWorkspace(workspace: PersistentWorkspace): Promise<void> {
     try {
       await workspaceClient.delete(workspace.metadata, { preconditions: { uid: workspace.metadata.uid } });
@@ -220,20 +234,35 @@ export function createEffects(
     return Math.min(options.workspaceTtlSeconds, Math.floor(idleMs / 1000));
   }
 
+  /** This write makes a concurrent expiry conflict. If the workspace has expired first, the job fails with WorkspaceLost. */
+  function reclaim(workspace: PersistentWorkspace, attempt: number): Promise<void> {
+    const metadata = { uid: workspace.metadata.uid, labels: { [labels.attempt]: String(attempt) } };
+    return patchChild(workspaceClient, informers.workspaces, workspace, {
+      metadata,
+      spec: { ttlSecondsAfterUnused: null },
+    });
+  }
+
   async function follow(observed: ObservedState, status: WorkflowRunStatus): Promise<void> {
-    const { abandoned, unneeded } = followUps(observed, status);
+    const { abandoned, unneeded, reclaimed, saved, resumed } = followUps(observed, status);
     const known = options.waitingActions(observed.run);
     // An action should not wait until hundreds of workspaces have their TTL. The reconcile that handles the action continues with
     // them.
     const hasNewAction = () => options.waitingActions(observed.run).some((uid) => !known.includes(uid));
     const tasks = [
+      ...reclaimed.map(({ workspace, attempt }) => ({
+        name: workspace.metadata.name,
+        do: () => reclaim(workspace, attempt),
+      })),
       ...abandoned.map((run) => ({ name: run.metadata.name, do: () => cancel(run, observed) })),
+      ...saved.map((workspace) => ({ name: workspace.metadata.name, do: () => deleteWorkspace(workspace) })),
+      ...resumed.map((workspace) => ({ name: workspace.metadata.name, do: () => setSave(workspace, null) })),
       ...unneeded.map((workspace) => ({
         name: workspace.metadata.name,
         do: async () => {
           if (hasNewAction()) return;
           if (isDedicated(workspace)) return deleteWorkspace(workspace);
-          const spec = { ttlSecondsAfterUnused: ttlSecondsOf(workspace) };
+          const spec = { ttlSecondsAfterUnused: ttlSecondsOf(workspace), ...(workspace.spec.save && { save: null }) };
           const patch = { metadata: { uid: workspace.metadata.uid }, spec };
           await patchChild(workspaceClient, informers.workspaces, workspace, patch);
         },

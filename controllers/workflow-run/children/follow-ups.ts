@@ -5,6 +5,7 @@ import { labels } from "#api/labels.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { isActive } from "#machines/work/derive.ts";
+import { archiveToMove } from "../job/workspace.ts";
 import { allOwned, type ObservedState } from "../run/context.ts";
 
 /** The actions that a stored status implies for objects that no longer belong to a step or job. */
@@ -15,6 +16,12 @@ export interface FollowUps {
   readonly abandoned: readonly Run[];
   /** The workspaces of finished job attempts. They get their TTL now, and not earlier. */
   readonly unneeded: readonly PersistentWorkspace[];
+  /** The workspaces in which a Retry continues a job. They lose their TTL, and get the number of the new attempt. */
+  readonly reclaimed: readonly { readonly workspace: PersistentWorkspace; readonly attempt: number }[];
+  /** The workspaces whose archive their job has recorded. They are deleted. */
+  readonly saved: readonly PersistentWorkspace[];
+  /** The workspaces whose job has left its gate before they were saved. They no longer need `spec.save`. */
+  readonly resumed: readonly PersistentWorkspace[];
 }
 
 /** Whether the Run may still be running and has not been asked to terminate. */
@@ -35,11 +42,24 @@ export function followUps(observed: ObservedState, status: WorkflowRunStatus): F
     }
   }
   const abandoned = allOwned(observed.runs).filter((run) => needsTermination(run) && !wanted.has(run.metadata.name));
-  const unneeded = allOwned(observed.workspaces).filter((workspace) => {
+  const unneeded: PersistentWorkspace[] = [];
+  const reclaimed: FollowUps["reclaimed"][number][] = [];
+  for (const workspace of allOwned(observed.workspaces)) {
     const { [labels.job]: id = "", [labels.attempt]: attempt = 1 } = workspace.metadata.labels ?? {};
     const job = status.jobs?.[id];
     const hasFinished = job ? hasEnded(job.phase) || Number(attempt) < (job.attempt ?? 1) : hasEnded(status.phase);
-    return hasFinished && lacksTtl(workspace);
-  });
-  return { abandoned, unneeded };
+    if (
+      job?.opened?.workspace === workspace.metadata.name &&
+      job.opened.attempt === job.attempt &&
+      !hasEnded(job.phase)
+    ) {
+      if (hasFinished || workspace.spec.ttlSecondsAfterUnused !== undefined)
+        reclaimed.push({ workspace, attempt: job.attempt });
+    } else if (hasFinished && lacksTtl(workspace)) unneeded.push(workspace);
+  }
+  const jobOf = ({ metadata }: PersistentWorkspace) => status.jobs?.[metadata.labels?.[labels.job] ?? ""];
+  const live = allOwned(observed.workspaces).filter(lacksTtl);
+  const saved = live.filter((one) => archiveToMove(one) && archiveToMove(one) === jobOf(one)?.savedFiles);
+  const resumed = live.filter((one) => one.spec.save && !saved.includes(one) && jobOf(one)?.phase !== "Suspended");
+  return { abandoned, unneeded: unneeded.filter((one) => !saved.includes(one)), reclaimed, saved, resumed };
 }

@@ -1,5 +1,6 @@
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { workspaceDueTime } from "#machines/job/retry.ts";
 import { workspaceNameOf } from "../job/workspace.ts";
 
 /** Returns the names of the unfinished Runs in the stored status. */
@@ -12,10 +13,11 @@ export function namedRuns(run: WorkflowRun): string[] {
 }
 
 /** Returns the names of the workspaces that jobs may still need, even if only for cleanup. */
-export function namedWorkspaces(run: WorkflowRun): string[] {
+export function namedWorkspaces(run: WorkflowRun, now = Number.POSITIVE_INFINITY): string[] {
   return jobsOf(run).flatMap(([id, job]) => {
+    if (job.phase === "Suspended" && job.savedFiles !== undefined) return [];
     const needs = job.steps !== undefined && ["Queued", "Running", "Suspended", "Stopping"].includes(job.phase);
-    return needs ? [workspaceNameOf(run, id, job)] : [];
+    return needs && workspaceDueTime(job) <= now ? [workspaceNameOf(run, id, job)] : [];
   });
 }
 

@@ -4,6 +4,8 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
+import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import { formatErrors } from "#workflows/field-error.ts";
 
 let world: ActionWorld;
 beforeEach(async () => {
@@ -14,14 +16,15 @@ afterEach(() => world.stop());
 const retry = { attempts: 2, backoff: "30s" };
 const jobStatus = async (run = "ci") => (await world.status(run)).jobs?.a;
 
-/** Starts a job behind some levels of calls that all have `retry`. Returns the name of the job's run. */
-async function startBelow(depth: number, innermost: JobSpec): Promise<string> {
-  let a: JobSpec = { ...innermost, retry };
+/** Starts a job behind some levels of calls, and returns the name of its run. With a selection, only the top level has `retry`. */
+async function startBelow(depth: number, innermost: JobSpec, selection?: Selection): Promise<string> {
+  const inner = selection ? {} : { retry };
+  let a: JobSpec = { ...innermost, ...inner };
   for (let level = 0; level < depth; level++) {
     await world.plane.create(workflows, { metadata: { name: `level${level}`, namespace }, spec: { jobs: { a } } });
-    a = { uses: `level${level}`, retry };
+    a = { uses: `level${level}`, ...inner };
   }
-  await world.run("ci", { a });
+  await world.run("ci", { a: { ...a, retry: { ...retry, ...selection } } });
   await world.plane.elapse(2000);
   let name = "ci";
   for (let level = 0; level < depth; level++) name = (await jobStatus(name))?.workflowRunName ?? "";
@@ -90,4 +93,54 @@ test.each([0, 1])("a job starts again if its Pod is lost between the attempts of
   await world.plane.elapse(1000);
   expect(await jobStatus()).toMatchObject({ attempt: 2, attempts: [{ reason: "WorkspaceLost" }] });
   expect((await client.of(runs).get(run.metadata)).spec.termination).toMatchObject({ mode: "Immediate" });
+});
+
+type Selection = Pick<NonNullable<JobSpec["retry"]>, "reasons" | "exitCodes">;
+
+test.each<[Selection, Partial<RunStatus>, number, boolean]>([
+  [{ reasons: ["PodLost"] }, { reason: "PodEvicted" }, 0, true],
+  [{ reasons: ["PodLost"] }, { reason: "NodeLost" }, 2, true],
+  [{ reasons: ["PodLost"] }, { exitCode: 1 }, 0, false],
+  [{ reasons: ["PodLost"], exitCodes: [75] }, { exitCode: 75 }, 1, true],
+  [{ exitCodes: [75] }, { exitCode: 1 }, 2, false],
+  [{ exitCodes: [75] }, { reason: "PodDeleted" }, 0, false],
+])("with %j, the failure %j behind %i calls is retried: %s", async (selection, failure, depth, isRetried) => {
+  const inner = await startBelow(depth, job(["s"]), selection);
+  await world.finish(inner, "a", "s", "Failed", failure);
+  await world.plane.elapse(1000);
+  expect(await jobStatus()).toMatchObject({ phase: isRetried ? "Queued" : "Failed" });
+});
+
+test("a job has no workspace until the last minute of a long backoff", async () => {
+  const attemptsWithWorkspace = async () =>
+    (await world.plane.client.of(persistentWorkspaces).list({ namespace })).items.length;
+  await world.run("ci", { a: job(["s"], { retry: { attempts: 3, backoff: "2m", maxBackoff: "3m" } }) });
+  for (const [attempt, delayMs] of [
+    [1, 120_000],
+    [2, 180_000],
+  ] as const) {
+    await world.finish("ci", "a", "s", "Failed");
+    await world.plane.elapse(delayMs - 65_000);
+    expect(await attemptsWithWorkspace()).toBe(attempt);
+    await world.plane.elapse(10_000);
+    expect([await attemptsWithWorkspace(), (await jobStatus())?.phase]).toEqual([attempt + 1, "Queued"]);
+    await world.plane.elapse(60_000);
+    expect(await jobStatus()).toMatchObject({ phase: "Running", attempt: attempt + 1 });
+  }
+});
+
+test.each<[JobSpec, string]>([
+  [job(["s"], { retry: { attempts: 2, backoff: "5m" } }), "retry.backoff: 5m is longer than maxBackoff, which is 1m"],
+  [job(["s"], { retry: { attempts: 2, maxBackoff: "25h" } }), "retry.maxBackoff: 25h is outside the range"],
+  [
+    job([], { steps: [{ ...step("s"), retry: { attempts: 2, reasons: ["PodLost"] } }] }),
+    "in the retry of the job instead",
+  ],
+  [
+    { "runs-on": "bash", batch: { completions: 1, run: "true" }, retry: { attempts: 2, exitCodes: [1] } },
+    "backoffLimitPerIndex",
+  ],
+])("a retry that could not be honored is rejected: %j", (a, message) => {
+  const compiled = compileWorkflow({ jobs: { a } });
+  expect(compiled.ok ? "" : formatErrors(compiled.errors)).toContain(message);
 });

@@ -1,7 +1,8 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
+import type { FailureCause } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { wasInterrupted } from "#machines/work/derive.ts";
+import { firstFailure, isBad, wasInterrupted } from "#machines/work/derive.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { type ChildWorkflowRunInput, childWorkflowRun } from "#workflows/child-workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
@@ -21,6 +22,7 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
     const identity = { owner: context.run, job: context.job.id, jobAttempt: attempt, collision };
     return { ok: true, child: childWorkflowRun({ ...identity, workflow, inputs: given.inputs, caller: given.caller }) };
   },
+  failures: (child, { relatives }) => failuresIn(child, relatives?.() ?? []),
   result({ status }, _, isStopping) {
     if (status === undefined || !hasEnded(status.phase)) return undefined;
     // If the job is stopping, for example because of fail-fast, then it has stopped the child itself.
@@ -29,6 +31,17 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
     return { ...status, succeeded: status.phase === "Succeeded", noRetry };
   },
 };
+
+function failuresIn({ status }: WorkflowRun, relatives: readonly WorkflowRun[]): FailureCause[] {
+  const failed = Object.values(status?.jobs ?? {}).filter(
+    (job) => job.phase === "Failed" && isBad(job) && job.instances === undefined,
+  );
+  if (failed.length === 0) return [{ reason: status?.reason }];
+  return failed.flatMap((job) => {
+    const called = relatives.find(({ metadata }) => metadata.name === job.workflowRunName);
+    return called ? failuresIn(called, relatives) : firstFailure(job);
+  });
+}
 
 type Given =
   | ({ readonly ok: true } & Pick<ChildWorkflowRunInput, "inputs" | "caller">)

@@ -1,6 +1,7 @@
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { KubeObject, New } from "#api/meta.ts";
 import type { OwnResource } from "#api/resources.ts";
+import type { FailureCause } from "#api/runs.ts";
 import type { Informers } from "#controllers/informers.ts";
 import type { Informer } from "#kube/informer.ts";
 import type { JobFields } from "#machines/job/status.ts";
@@ -36,6 +37,8 @@ export interface ChildKind<T extends Child = Child> {
   build(context: JobContext, work: JobPlan["work"], job: JobFields): BuiltChild<T>;
   /** Returns why the child cannot make progress. A child WorkflowRun reports that in its own `status.waiting`. */
   wait?(child: T): ChildProgress["wait"];
+  /** Returns the causes of a child's failure, for a `retry` that selects reasons or exit codes. */
+  failures?(child: T, observed: ObservedState): FailureCause[];
   /** Returns the child's result, or undefined if the child has not finished. */
   result(child: T, job: JobFields, isStopping: boolean): ChildResult | undefined;
 }

@@ -53,7 +53,16 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, JobConte
       ? `the outputs of ${what} would exceed the size limit of the calling WorkflowRun's status`
       : notSucceeded(what, result);
     const reason = instanceFailedReasons.find((each) => each === result.reason) ?? "JobFailed";
-    return { ...end, reason, message, ...continuedMarker(context), ...retryFacts(context) };
+    const { retry } = context.job;
+    const childFailures = (retry?.reasons ?? retry?.exitCodes) && kindOf(context).failures?.(object, context);
+    return {
+      ...end,
+      reason,
+      message,
+      ...continuedMarker(context),
+      ...retryFacts(context),
+      ...(childFailures && { childFailures }),
+    };
   },
   CHILD_ENDED(context) {
     const child = endedChild(context, true);

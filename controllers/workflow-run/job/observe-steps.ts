@@ -1,6 +1,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import type { jobMachine } from "#machines/job/machine.ts";
+import { workspaceDueTime } from "#machines/job/retry.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import { hasStepToStart, isActive, noStepEnded } from "#machines/work/derive.ts";
@@ -17,6 +18,7 @@ import { neverClaimed } from "../step/observe-script.ts";
 import { stepRunners } from "../step/runners.ts";
 import { jobScope } from "../step/scope.ts";
 import { budgetOf, type JobContext, jobTimeoutMs, jobValuesOf, storedJob } from "./context.ts";
+import { moveObservers } from "./observe-move.ts";
 import { needsObservers, observeStartError, queueObservers, type StartError } from "./observe-start.ts";
 import { continuedMarker, retryFacts } from "./observe-stop.ts";
 import { podOf } from "./pod.ts";
@@ -24,8 +26,8 @@ import {
   crashIn,
   runtimeNameOf,
   startFailure,
+  whyFilesLost,
   whyReplaced,
-  whyUnavailable,
   workspaceNameOf,
   workspaceOf,
 } from "./workspace.ts";
@@ -34,6 +36,7 @@ import {
 export const jobObservers: Observers<typeof jobMachine, JobContext> = {
   ...needsObservers,
   ...queueObservers,
+  ...moveObservers,
   BACKLOG_SEEN(context) {
     if (context.backlog === undefined) return undefined;
     const { inTransit, waitingForSlot } = context.backlog;
@@ -59,7 +62,7 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
     return { message: `the job took longer than ${formatDuration(jobTimeoutMs(context) ?? 0)}`, now };
   },
   WORKSPACE_LOST(context, job) {
-    const message = hasFiles(context, job) ? whyUnavailable(workspaceOf(context, job)) : undefined;
+    const message = hasFiles(context, job) ? whyFilesLost(context, job) : undefined;
     if (message === undefined) return undefined;
     return {
       message,
@@ -130,7 +133,7 @@ const sequenceOf = (context: JobContext): Sequence => ({
 function unusedWorkspace(context: JobContext, job: JobFields): Requested<PersistentWorkspace> | undefined {
   const stored = storedJob(context);
   const isStored = stored?.steps !== undefined && stored.attempt === job.attempt && stored.collision === job.collision;
-  if (!isStored || hasFiles(context, job)) return undefined;
+  if (!context.hasPassed(workspaceDueTime(job)) || !isStored || hasFiles(context, job)) return undefined;
   const name = workspaceNameOf(context.run, context.job.id, job);
   return { name, found: context.workspaces.get(name) ?? { kind: "absent" } };
 }
@@ -141,8 +144,8 @@ function haveOwnStepsBegun(context: JobContext, { steps = [] }: JobFields): bool
   return steps.some((step) => !setup.some(({ name }) => name === step.name) && wasUsed(context, step));
 }
 
-const hasFiles = (context: JobContext, { steps = [] }: JobFields): boolean =>
-  steps.some((step) => wasUsed(context, step));
+const hasFiles = (context: JobContext, { steps = [], savedFiles }: JobFields): boolean =>
+  savedFiles !== undefined || steps.some((step) => wasUsed(context, step));
 
 /** Whether a Pod has claimed a step of this attempt, in which case there may be files to lose. */
 function wasUsed(context: JobContext, step: Pick<StepStatus, "phase" | "runName" | "steps">): boolean {

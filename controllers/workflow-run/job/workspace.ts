@@ -3,6 +3,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
+import { pendingSave, savedArchive } from "#api/workspace-save.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import { serviceCrash } from "#machines/persistent-workspace/status.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
@@ -38,7 +39,8 @@ export function ownWorkspace(context: JobContext): PersistentWorkspace | undefin
 
 /** Returns the image of a job that runs in its `container`. The job's workspace decides, because the Runtime can change later. */
 export function containerOf(context: JobContext): JobContainer | undefined {
-  const written = writtenContainer(context);
+  // Only jobs on shared Pods are saved.
+  const written = context.jobStatus.savedFiles === undefined ? writtenContainer(context) : undefined;
   const spec = written && ownWorkspace(context)?.spec;
   if (spec === undefined) return written && isIsolatedOn(context, written.runtime) ? written : undefined;
   return spec.pod?.image === undefined ? undefined : { runtime: spec.runtime, image: spec.pod.image };
@@ -59,16 +61,51 @@ function writtenContainer(context: JobContext): JobContainer | undefined {
 }
 
 /** Returns the name of the workspace for a job's current attempt. */
-export function workspaceNameOf(owner: WorkflowRun, id: string, { attempt = 1, collision = 0 }: JobFields): string {
-  return childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision });
+export function workspaceNameOf(
+  owner: WorkflowRun,
+  id: string,
+  { attempt = 1, collision = 0, opened }: JobFields,
+): string {
+  return childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
 }
 
 /** Returns why a job's files are unavailable, or undefined if they exist or the workspace is still being bound. */
-export function whyUnavailable(found: Found<PersistentWorkspace>): string | undefined {
+function whyUnavailable(found: Found<PersistentWorkspace>): string | undefined {
   const phase = found.kind === "owned" ? (found.object.status?.phase ?? "Pending") : "Released";
   if (phase !== "Lost") return phase === "Released" ? "the job's files were deleted" : undefined;
-  const crash = crashIn(found);
-  return startFailure(found) ?? `the job's Pod was lost, along with its files${crash ? `; ${crash}` : ""}`;
+  const { reason, message, save } = ifOwned(found)?.status ?? {};
+  if (reason === "RestoreFailed") return `${notRestored}: ${message}`;
+  const cause = crashIn(found) ?? (save?.error && `they could not be saved: ${save.error}`);
+  return startFailure(found) ?? `the job's Pod was lost, along with its files${cause ? `; ${cause}` : ""}`;
+}
+
+const notRestored = "the job's files could not be restored";
+
+/** Returns the archive from which a job continues instead of using this workspace. A failed restore would only fail again. */
+export const archiveToMove = (workspace: PersistentWorkspace): string | undefined =>
+  workspace.status?.reason === "RestoreFailed" ? undefined : savedArchive(workspace);
+
+/** Whether the workspace is saved, or its terminating Pod may still save it. */
+function survivesPod(workspace: PersistentWorkspace | undefined): boolean {
+  if (workspace === undefined) return false;
+  return (
+    archiveToMove(workspace) !== undefined ||
+    (workspace.status?.phase === "Lost" && pendingSave(workspace.status) !== undefined)
+  );
+}
+
+/** Whether the job has left its Pod, or is about to. */
+export const isMoving = (context: JobContext): boolean =>
+  context.jobStatus.savedFiles !== undefined || survivesPod(ifOwned(workspaceOf(context)));
+
+/** Like {@link whyUnavailable}, but files that can be restored are not lost. */
+export function whyFilesLost(context: JobContext, job: JobFields = context.jobStatus): string | undefined {
+  const found = workspaceOf(context, job);
+  if (job.savedFiles === undefined || found.kind === "owned")
+    return survivesPod(ifOwned(found)) ? undefined : whyUnavailable(found);
+  if (found.kind === "foreign") return `${notRestored}: a workspace with a different owner has taken their name`;
+  const refusal = context.refused.get(workspaceNameOf(context.run, context.job.id, job));
+  return refusal && `${notRestored}: ${refusal}`;
 }
 
 /** Returns how a service has exited, if it keeps crashing in the Pod of the workspace. */
@@ -76,7 +113,7 @@ export const crashIn = (found: Found<PersistentWorkspace>): string | undefined =
 
 /** Returns why a job that has no files yet needs another workspace. Its workspace can be older than a Runtime that isolates jobs. */
 export function whyReplaced(context: JobContext, found: Found<PersistentWorkspace>): string | undefined {
-  if (found.kind !== "owned" || startFailure(found) !== undefined) return undefined;
+  if (found.kind !== "owned" || startFailure(found) !== undefined || survivesPod(found.object)) return undefined;
   const runtimes = isDedicated(found.object) ? [] : [found.object.spec.runtime, writtenContainer(context)?.runtime];
   const lacksIsolation = runtimes.some((runtime) => runtime !== undefined && isIsolatedOn(context, runtime));
   return lacksIsolation ? "the job's Runtime requires a dedicated Pod" : whyUnavailable(found);

@@ -135,6 +135,8 @@ class World {
         this.put(this.children, withUid(built.child));
         return;
       }
+      case "saveWorkspace":
+        throw new Error("the Runtime does not save workspaces");
       case "deleteRun":
         this.runs.delete(effect.runName);
         return;

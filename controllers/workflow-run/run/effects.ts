@@ -22,6 +22,8 @@ function isDue(effect: Effect, { jobs }: WorkflowRunStatus): boolean {
       return (job.attempt ?? 1) === effect.attempt && (job.collision ?? 0) === effect.collision;
     }
     case "createRun": {
+      // Admission rejects a Run whose workspace does not exist. The step repeats the effect.
+      if (jobs?.[effect.job]?.savedFiles !== undefined) return false;
       const step = stepOf(jobs?.[effect.job], effect);
       return step?.phase === "Running" && step.runName === effect.runName;
     }
@@ -38,6 +40,7 @@ function isDue(effect: Effect, { jobs }: WorkflowRunStatus): boolean {
 const order: readonly Effect["type"][] = [
   "createSnapshot",
   "createWorkspace",
+  "saveWorkspace",
   "deleteRun",
   "createRun",
   "createChild",

@@ -11,7 +11,7 @@ import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
 import { jobValues } from "#workflows/values.ts";
 import { whySuperseded } from "../concurrency/memberships.ts";
 import { allOwned, deadlineOf, planIn, type RunContext, valuesOf } from "./context.ts";
-import { isNeededBy, jobIn } from "./family.ts";
+import { isNeededBy, jobIn, ownerOf } from "./family.ts";
 
 /**
  * Reports the run's spec fields, which apply before its WorkflowActions. `spec.suspend` starts the run suspended. Changing it or
@@ -42,9 +42,10 @@ export const endingObservers: Observers<typeof workflowRunMachine, RunContext> =
     };
   },
   TIME_OUT(context, status) {
-    const { run, now, hasPassed } = context;
-    if (!hasPassed(deadlineOf(status, parseDuration(run.spec.timeout)))) return undefined;
-    return { message: `the run took longer than ${run.spec.timeout}`, now };
+    const { run, source, now, hasPassed } = context;
+    const timeout = run.spec.timeout ?? planIn(source)?.timeout;
+    if (!hasPassed(deadlineOf(status, parseDuration(timeout)))) return undefined;
+    return { message: `the run took longer than ${timeout}`, now };
   },
 };
 
@@ -57,10 +58,13 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
     if (source.kind !== "plan" || !source.compiled.ok || name?.ok === false) return undefined;
     const { compiled, snapshotRef } = source;
     const trigger = valuesOf(context).dialect?.trigger();
+    // A called run is deleted with its caller, which still needs its results.
+    const ttlSecondsAfterFinished = ownerOf(context.run) ? undefined : compiled.plan.ttlSecondsAfterFinished;
     return {
       jobs: compiled.plan.order,
       ...(name && { displayName: name.value }),
       ...(snapshotRef && { snapshotRef }),
+      ...(ttlSecondsAfterFinished !== undefined && { ttlSecondsAfterFinished }),
       ...(trigger && { trigger }),
       now,
     };

@@ -30,6 +30,7 @@ export function buildRun(context: StepContext): ChildRunResult {
     ...identityOf(context, stepStatus.collision),
     runtime: runtime.value,
     resources: chainOf(job)?.resources,
+    identity: chainOf(job)?.identity,
     sequence: (parent?.index ?? 0) + step.index,
     workspace: workspaceNameOf(run, job.id, jobStatus),
   };

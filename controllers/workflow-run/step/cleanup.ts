@@ -7,7 +7,7 @@ import type { Progress } from "#workflows/expressions/functions.ts";
 import { evaluateIf } from "../conditions.ts";
 import type { JobContext } from "../job/context.ts";
 import { cleanupTimeSince } from "../job/observe-stop.ts";
-import { whyUnavailable, workspaceOf } from "../job/workspace.ts";
+import { whyFilesLost } from "../job/workspace.ts";
 import type { StepContext } from "./context.ts";
 import { outerValues } from "./scope.ts";
 
@@ -22,7 +22,7 @@ export function observeStopping(context: JobContext, action?: StepStatus): Stopp
         cleanupUsedMs: pause === undefined ? cleanupTimeSince(start, context) : pause - start,
       }),
       steps: steps.map((step) => step.phase),
-      hasFiles: context.jobStatus.reason !== "PodStartFailed" && whyUnavailable(workspaceOf(context)) === undefined,
+      hasFiles: context.jobStatus.reason !== "PodStartFailed" && whyFilesLost(context) === undefined,
       isTerminating: context.runStop?.reason === "Terminated",
     },
   ];

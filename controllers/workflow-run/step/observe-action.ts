@@ -4,7 +4,7 @@ import { hasStepToStart, noStepEnded } from "#machines/work/derive.ts";
 import { formatDuration } from "#util/duration.ts";
 import { passesJobStatus } from "#workflows/input-use.ts";
 import type { ActionWork } from "#workflows/plan.ts";
-import { whyUnavailable, workspaceOf } from "../job/workspace.ts";
+import { whyFilesLost } from "../job/workspace.ts";
 import { deadlineOf } from "../run/context.ts";
 import { observeCancel, stoppingInside } from "./cleanup.ts";
 import { continuesOnError, innerScope, type StepContext } from "./context.ts";
@@ -30,7 +30,7 @@ export const stepActionObservers: Observers<typeof stepActionMachine, StepContex
   WORKSPACE_LOST(context, { steps = [] }) {
     // If no step has used the files, the job handles the loss by taking a new workspace.
     if (!hasStepToStart(steps) || noStepEnded(context.jobStatus.steps ?? [])) return undefined;
-    const message = whyUnavailable(workspaceOf(context));
+    const message = whyFilesLost(context);
     return message === undefined
       ? undefined
       : { message, ...partialResult(context, sequenceOf(context)), continued: false };

@@ -14,12 +14,13 @@ import {
   recordChildAfterMs,
 } from "../children/observe.ts";
 import type { JobContext } from "../job/context.ts";
-import { whyReplaced, whyUnavailable, workspaceOf } from "../job/workspace.ts";
+import { isMoving, whyFilesLost, whyReplaced, workspaceOf } from "../job/workspace.ts";
 import { buildRun, runNameOf } from "./build-run.ts";
 import { observeCancel } from "./cleanup.ts";
 import { type StepContext, storedStep } from "./context.ts";
 import { observeResult, runMessage } from "./observe-result.ts";
 import { continuedAtStart, observeStart } from "./observe-start.ts";
+import { moving } from "./waiting.ts";
 
 /** The observers of a step that is one child Run. */
 export const stepObservers: Observers<typeof stepMachine, StepContext> = {
@@ -79,7 +80,8 @@ const plannedRun = (context: StepContext) => (lostFiles(context) === undefined ?
 
 const nextName = (context: StepContext, { collision = 0 }: StepFields): string => runNameOf(context, collision + 1);
 
-const hasUsedFiles = ({ jobStatus }: JobContext): boolean => !noStepEnded(jobStatus.steps ?? []);
+const hasUsedFiles = ({ jobStatus }: JobContext): boolean =>
+  jobStatus.savedFiles !== undefined || !noStepEnded(jobStatus.steps ?? []);
 
 function resultOf<Type extends StepEvent["type"]>(context: StepContext, status: StepFields, type: Type) {
   const run = ownedObject(requested(context, status));
@@ -89,11 +91,11 @@ function resultOf<Type extends StepEvent["type"]>(context: StepContext, status: 
 
 /**
  * Returns why a step's files are unavailable, or undefined if they exist or have yet to be created. A workspace that a step has
- * used never comes back. Before first use, a missing workspace is created.
+ * used comes back only if it was saved. Before first use, a missing workspace is created.
  */
 function lostFiles(context: JobContext): string | undefined {
   const workspace = workspaceOf(context);
-  return !hasUsedFiles(context) && workspace.kind === "absent" ? undefined : whyUnavailable(workspace);
+  return !hasUsedFiles(context) && workspace.kind === "absent" ? undefined : whyFilesLost(context);
 }
 
 /** Whether no attempt of the Run has started, and none can start in its current phase. */
@@ -116,7 +118,7 @@ function lossBeforeClaim(context: StepContext, status: StepFields) {
 function lossBetweenAttempts(context: StepContext, status: StepFields) {
   const run = ownedObject(requested(context, status));
   if (run?.status?.phase !== "Pending" || neverClaimed(run)) return undefined;
-  const message = whyUnavailable(workspaceOf(context));
+  const message = whyFilesLost(context);
   return message === undefined ? undefined : { message, now: context.now };
 }
 
@@ -130,5 +132,7 @@ function observeProgress(context: StepContext, run: Run) {
     startTime: startTime ?? run.metadata.creationTimestamp ?? timestamp(since),
     ...(attempt !== undefined && attempt > 1 && { attempt }),
     ...(waits ? { reason, ...(message === undefined ? {} : { message }) } : {}),
+    // The scheduler only sees a workspace that is lost or missing.
+    ...(waits && isMoving(context) && { reason: "WorkspaceInTransfer", message: moving }),
   };
 }

@@ -3,6 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 const full = "the job's Pod is full";
 const unplaced = "the job's workspace is not bound to a Pod yet";
 const notReady = "the job's Pod is not ready";
+export const moving = "the job's files are moving to another Pod";
 const absent = "the job's workspace is unavailable";
 
 /** Messages for a Run that is waiting for its workspace, by reason. */
@@ -10,6 +11,7 @@ const ofWorkspace: Readonly<Record<string, string>> = {
   InsufficientCapacity: full,
   WorkspaceNotBound: unplaced,
   WorkspacePodNotReady: notReady,
+  WorkspaceInTransfer: moving,
   WorkspaceNotFound: absent,
   WorkspaceLost: absent,
   WorkspaceReleased: absent,

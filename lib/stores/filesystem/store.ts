@@ -4,11 +4,11 @@ import type { Random } from "#kube/ports.ts";
 import { blameStore, missingError, otherStoreError } from "#stores/errors.ts";
 import {
   artifactPath,
-  cachePath,
   cachesPath,
   isRunUid,
   logPath,
   logsPath,
+  objectPath,
   parseArtifactPath,
   runPath,
 } from "#stores/location.ts";
@@ -73,28 +73,33 @@ class FilesystemStore implements Store {
       }),
   };
 
-  readonly caches: CacheStore = {
-    put: async (name, source, options) => {
-      const [directory, path] = [this.#path(cachesPath(this.owner)), cachePath(this.owner, name)];
-      await blameStore(() => this.#files.makeDirectory(directory));
-      const { bytes, result } = measure(path, source, options);
-      await this.#replace(directory, this.#path(path), bytes, 0o640);
-      return result();
-    },
-    open: async (name) => this.#open(cachePath(this.owner, name)),
-    list: () =>
-      blameStore(async () => {
-        const directory = this.#path(cachesPath(this.owner));
-        if ((await this.#files.stat(directory)) === undefined) return [];
-        // Unlike `list`, these calls tolerate that other Pods remove files at the same time.
-        const entries = await this.#files.entries(directory, await this.#files.rawNames(directory, maxEntries));
-        return entries.flatMap((entry) => (entry?.kind === "File" ? [entry] : []));
-      }),
-    delete: (names) =>
-      blameStore(async () => {
-        for (const name of names) await this.#files.remove(this.#path(cachePath(this.owner, name)));
-      }),
-  };
+  readonly caches = this.#objectsIn(() => cachesPath(this.owner));
+  readonly workspaces = this.#objectsIn(() => cachesPath(this.owner, "workspaces"));
+
+  #objectsIn(area: () => string): CacheStore {
+    return {
+      put: async (name, source, options) => {
+        const [directory, path] = [this.#path(area()), objectPath(area(), name)];
+        await blameStore(() => this.#files.makeDirectory(directory));
+        const { bytes, result } = measure(path, source, options);
+        await this.#replace(directory, this.#path(path), bytes, 0o640);
+        return result();
+      },
+      open: async (name) => this.#open(objectPath(area(), name)),
+      list: () =>
+        blameStore(async () => {
+          const directory = this.#path(area());
+          if ((await this.#files.stat(directory)) === undefined) return [];
+          // Unlike `list`, these calls tolerate that other Pods remove files at the same time.
+          const entries = await this.#files.entries(directory, await this.#files.rawNames(directory, maxEntries));
+          return entries.flatMap((entry) => (entry?.kind === "File" ? [entry] : []));
+        }),
+      delete: (names) =>
+        blameStore(async () => {
+          for (const name of names) await this.#files.remove(this.#path(objectPath(area(), name)));
+        }),
+    };
+  }
 
   locate(target: ArtifactTarget): ArtifactLocator {
     return { driver: this.driver, location: this.#locationOf(artifactPath(target)) };

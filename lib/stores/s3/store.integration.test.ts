@@ -2,7 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { readAll } from "#files/bytes.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
-import { cachePath } from "#stores/location.ts";
+import { cachesPath } from "#stores/location.ts";
 import { encodeOwner } from "#stores/owner.ts";
 import { isRetryable, type Store, StoreUnavailableError } from "#stores/port.ts";
 import { storeContract } from "#stores/testing/contract.ts";
@@ -209,7 +209,7 @@ describe("sweeping", () => {
     await put(open());
     s3.objects.set("runs/u2/owner.json", Buffer.from(encodeOwner({ ...owner, namespace: "other" })));
     s3.uploads.set("ours", { key, parts: [] }).set("theirs", { key: "runs/u2/artifacts/a", parts: [] });
-    s3.uploads.set("cache", { key: cachePath(owner, "a"), parts: [] });
+    s3.uploads.set("cache", { key: `${cachesPath(owner)}/a`, parts: [] });
     await open().abandonUploads?.(0);
     expect(s3.uploads.size).toBe(3);
     await open().abandonUploads?.(Number.MAX_SAFE_INTEGER);

@@ -3,11 +3,11 @@ import { readAll } from "#files/bytes.ts";
 import { missingError, otherStoreError } from "#stores/errors.ts";
 import {
   artifactPath,
-  cachePath,
   cachesPath,
   isRunUid,
   logPath,
   logsPath,
+  objectPath,
   parseArtifactPath,
   runPath,
 } from "#stores/location.ts";
@@ -16,6 +16,7 @@ import { canRead, encodeOwner, foreignError, isOwner, maxOwnerMarkerBytes, owner
 import {
   type ArtifactLocator,
   ArtifactMissingError,
+  type CacheStore,
   type OpenedArtifact,
   type PutOptions,
   type Store,
@@ -38,7 +39,7 @@ function runOf(path: string): string | undefined {
 /** A {@link Store} in a bucket, with the paths of the filesystem store as keys. */
 export function createS3Store({ owner, ...options }: ClientOptions & { readonly owner: StoreOwner }): Store {
   const bucket = new Bucket(options);
-  const caches = cachesPath(owner);
+  const [caches, workspaces] = [cachesPath(owner), cachesPath(owner, "workspaces")];
   const locationOf = (path: string) => ({ s3: { bucket: bucket.name, key: bucket.prefix + path } });
 
   /** Returns undefined if the Run has no owner marker. */
@@ -143,6 +144,18 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
 
   const pathsBelow = (directory: string) => Array.fromAsync(bucket.list(directory), ({ path }) => path);
 
+  const objectsIn = (directory: string): CacheStore => ({
+    async put(name, bytes, limits) {
+      const source = measure(name, bytes, limits);
+      await bucket.put(objectPath(directory, name), source, limits.signal);
+      return source.result();
+    },
+    open: async (name) => openObject(objectPath(directory, name)),
+    list: () =>
+      Array.fromAsync(bucket.list(directory), (one) => ({ ...one, name: one.path.slice(directory.length + 1) })),
+    delete: async (names) => bucket.delete(names.map((name) => objectPath(directory, name))),
+  });
+
   return {
     driver: "S3",
     owner,
@@ -166,19 +179,12 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
       for await (const { path, begunAt, abort } of bucket.openUploads("runs")) {
         const runUid = runOf(path);
         if (begunAt >= before) continue;
-        if (runUid === undefined ? path.startsWith(`${caches}/`) : await belongsToStore(runUid)) await abort();
+        const isOwnObject = [caches, workspaces].some((directory) => path.startsWith(`${directory}/`));
+        if (runUid === undefined ? isOwnObject : await belongsToStore(runUid)) await abort();
       }
     },
-    caches: {
-      async put(name, bytes, limits) {
-        const source = measure(name, bytes, limits);
-        await bucket.put(cachePath(owner, name), source, limits.signal);
-        return source.result();
-      },
-      open: async (name) => openObject(cachePath(owner, name)),
-      list: () => Array.fromAsync(bucket.list(caches), (one) => ({ ...one, name: one.path.slice(caches.length + 1) })),
-      delete: async (names) => bucket.delete(names.map((name) => cachePath(owner, name))),
-    },
+    caches: objectsIn(caches),
+    workspaces: objectsIn(workspaces),
     logs: {
       put: (target, bytes, limits) => put(target.runUid, logPath(target), bytes, limits),
       open: (target) => open(target.runUid, logPath(target)),

@@ -18,6 +18,7 @@ import { maskedLogger } from "#runtime/logs/text-mask.ts";
 import { collect, stage, upload } from "../artifacts/transfer.ts";
 import { killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
+import { AttemptIdentity } from "../identity/attempt-identity.ts";
 import type { Service } from "../services/service.ts";
 import { Attempt, type AttemptContext } from "./attempt.ts";
 import { reportOutcome, writeClaim } from "./attempt-status.ts";
@@ -45,6 +46,7 @@ export class AttemptRunner {
   readonly requests: Amounts;
   readonly #context: RunnerContext;
   readonly #attempt: Attempt;
+  readonly #identity: AttemptIdentity | undefined;
   readonly mode: RunMode;
   #snapshot: AttemptSnapshot = newAttempt();
   /** Set by the `prepare` effect, which always precedes the `start` effect in the same agent process. */
@@ -76,6 +78,7 @@ export class AttemptRunner {
     this.#attempt = new Attempt(run, deps);
     const logger = maskedLogger(deps.logger, this.#attempt.log.mask);
     this.#context = { ...context, deps: { ...deps, logger } };
+    this.#identity = run.spec.identity && new AttemptIdentity(this.#context, this.#attempt, run.spec.identity);
     this.mode = context.createMode(this.#context, this.#attempt);
   }
 
@@ -134,7 +137,10 @@ export class AttemptRunner {
   resume(event: AttemptEvent, bootId: string, exitTime: number | undefined): void {
     this.#attempt.bootId = bootId;
     this.#send(event);
-    if (this.#snapshot.value === "Executing") this.#followProgram();
+    if (this.#snapshot.value === "Executing") {
+      this.#attempt.tokensMasked = this.#identity?.resume();
+      this.#followProgram();
+    }
     // The timeout applies to the program's exit time, no matter how long the agent was down.
     const deadline = killDeadlineOf(this.run) ?? Number.POSITIVE_INFINITY;
     if ((exitTime ?? this.#context.deps.clock.now()) > deadline) this.#timeOut();
@@ -189,6 +195,7 @@ export class AttemptRunner {
     if (event.type === "STARTED" || this.done) this.#opened.resolve();
     if (next.changed && this.done) {
       this.mode.host?.close("the session has ended");
+      this.#identity?.stop();
       this.#cancelTimeout?.();
       this.#processesExited.abort("gone");
       // The next attempt of the Run uses the same directories.
@@ -206,7 +213,9 @@ export class AttemptRunner {
         this.#runEffect(async (signal) => {
           this.#prepared = await prepare(this.#context, this.run, this.#attempt.layout, signal);
           this.#attempt.log.keepSecret(this.#prepared.variables?.secrets ?? []);
-          return this.#prepared.event;
+          const { event } = this.#prepared;
+          if (event.type !== "PREPARED" || this.#identity === undefined) return event;
+          return (await this.#identity.start(signal)) ?? event;
         });
         return;
       case "stage":
@@ -233,6 +242,7 @@ export class AttemptRunner {
         this.#runEffect(() => reportOutcome(this.#context, this.#attempt, effect.outcome, this.#howKilled));
         return;
       case "cleanup":
+        this.#identity?.stop();
         this.#removed = this.#background("could not remove the Run's files", () =>
           this.#isPaused
             ? removePausedRun(deps.files, this.#attempt.layout, this.id)

@@ -33,6 +33,8 @@ export class Attempt {
   chunk: ChunkReport | undefined;
   /** Set when all processes have exited. It is written together with the result. */
   usage: RunUsage | undefined;
+  /** After an agent restart, resolves when the log masks the tokens that the program already has. */
+  tokensMasked: Promise<void> | undefined;
   readonly #deps: AgentDeps;
 
   constructor(run: Run, deps: AgentDeps) {

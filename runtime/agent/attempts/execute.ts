@@ -32,6 +32,7 @@ export function executeRequest(
   { run, number: attempt, bootId, layout }: Attempt,
   { script, variables, shared }: Omit<Prepared, "event">,
 ): ExecuteRequest {
+  const { identity } = run.spec;
   const backgroundOwner = sharesIn(run);
   const own = [layout.workingDirectory, layout.runDirectory, ...(layout.workspace ? [layout.workspace.reserved] : [])];
   return {
@@ -42,18 +43,22 @@ export function executeRequest(
     workingDir: posix.resolve(layout.workingDirectory, run.spec.mode?.task?.workingDir ?? ""),
     ...(script === undefined ? {} : { script }),
     args: run.spec.mode?.task?.args ?? [],
-    env: variables?.env ?? {},
     allowedPaths: own,
     limits: {
       ...limitAmounts(run.spec.resources?.limits),
       directories: run.spec.isolation === "Pod" ? [deps.files.realRoot] : own,
     },
     ...shared,
+    env: {
+      ...(identity && identity.audience === undefined && { KUBECONFIG: `${layout.identity}/kubeconfig` }),
+      ...(shared ?? variables)?.env,
+    },
     platformEnv: {
       KRUNTIME_OUTPUTS: layout.outputs,
       KRUNTIME_ARTIFACTS_DIR: layout.artifacts,
       KRUNTIME_RUN_NAME: run.metadata.name,
       KRUNTIME_NAMESPACE: deps.self.namespace,
+      ...(identity && { KRUNTIME_IDENTITY_DIR: layout.identity }),
       HOME: layout.home,
       TMPDIR: layout.tmp,
       // Without PWD, a shell resolves the links in its directory.

@@ -5,6 +5,7 @@ import type { RunFailureReason } from "#api/reasons.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { modeOf } from "#api/runs.ts";
 import { isTree } from "#api/source.ts";
+import { pendingRestore, pendingSave } from "#api/workspace-save.ts";
 import { type RunLayout, runLayout, type WorkspaceLayout } from "#files/layout.ts";
 import { prepareRun } from "#files/runs.ts";
 import { linkIntoUserWorkspace } from "#files/user-workspace.ts";
@@ -25,6 +26,7 @@ import { errorMessage } from "#util/error-message.ts";
 import { withStore } from "../artifacts/transfer.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
+import { withLocalPaths } from "../storage/local-paths.ts";
 import type { Workspaces } from "../storage/workspaces.ts";
 import { isTransientApiError } from "./run-status-writer.ts";
 
@@ -53,10 +55,12 @@ export interface Prepared {
 /** Reads the Run's Secrets and ConfigMaps, creates the attempt's directories, and writes, unpacks or clones the source. */
 export async function prepare(
   { deps, pools, workspaces }: AttemptDeps & { readonly workspaces: Workspaces },
-  run: Run,
+  stored: Run,
   layout: RunLayout,
   signal: AbortSignal,
 ): Promise<Prepared> {
+  const isRestored = workspaces.get(stored.spec.workspace?.name ?? "")?.spec.restoreFrom !== undefined;
+  const run = isRestored ? withLocalPaths(stored, deps.files.root, deps.self.podUid) : stored;
   const lookup = new Lookup(deps.references, deps.self.runtime, run.spec.workspace?.name);
   let variables: ProgramEnvironment | undefined;
   try {
@@ -111,11 +115,14 @@ async function prepareShared(
   });
   const uid = workspace?.metadata.uid;
   if (workspace === undefined || uid === undefined) throw new WorkspaceLostError(`workspace ${name} was deleted`);
-  if (workspace.status?.boundPodUID !== deps.self.podUid || workspace.status.phase === "Lost") {
+  // The save of a terminating Pod waits for the Runs that the Pod has claimed.
+  const isLost = workspace.status?.phase === "Lost" && pendingSave(workspace.status) === undefined;
+  if (workspace.status?.boundPodUID !== deps.self.podUid || isLost) {
     throw new WorkspaceLostError(
       `workspace ${name} is bound to a different Pod or has been lost, so its files are not available`,
     );
   }
+  if (pendingRestore(workspace)) throw new WorkspaceLostError(`the files of workspace ${name} have not been restored`);
   await workspaces.prepare(workspace, (used) => prepareWorkspace(deps.files, layout, { uid, used }));
 }
 

@@ -3,6 +3,7 @@ import type { RunLayout } from "#files/layout.ts";
 import { sharesIn } from "#runtime/agent/sharing/background.ts";
 import { sharedMasks } from "#runtime/agent/sharing/masks.ts";
 import type { ExecutionId } from "#runtime/executor-client.ts";
+import { withEncodings } from "#runtime/logs/encodings.ts";
 import { secretPatterns } from "#runtime/logs/masker.ts";
 import { RunLog, type RunLogOptions } from "#runtime/logs/run-log.ts";
 import { type TextMask, textMask } from "#runtime/logs/text-mask.ts";
@@ -14,6 +15,7 @@ import type { AgentDeps } from "../deps.ts";
 export class AttemptLog {
   readonly #deps: AgentDeps;
   #secrets: readonly string[] | undefined;
+  #tokens: readonly string[] = [];
   #log: RunLog | undefined;
   /** Values that the log of a workflow step masks in addition to the step's own Secrets. */
   #sharedSecrets: readonly Buffer[] = [];
@@ -24,7 +26,7 @@ export class AttemptLog {
 
   /** Masks a message before it leaves the agent. It hides every value that the log hides at that time. */
   readonly mask: TextMask = (text) => {
-    this.#mask ??= textMask([...this.secrets, ...this.#sharedSecrets.map(String)]);
+    this.#mask ??= textMask([...this.secrets, ...this.#tokens, ...this.#sharedSecrets.map(String)]);
     return this.#mask(text);
   };
 
@@ -39,12 +41,19 @@ export class AttemptLog {
 
   /** The Secret values that outputs and artifact names must not contain. Values from `::add-mask::` are allowed there. */
   get allSecrets(): readonly string[] {
-    return [...this.secrets, ...this.#maskedSecretValues];
+    return [...this.secrets, ...this.#tokens, ...this.#maskedSecretValues];
   }
 
   keepSecret(secrets: readonly string[]): void {
     this.#secrets = secrets;
     this.#mask = undefined;
+  }
+
+  /** Replaces the masked tokens. Unlike Secret values, they change while the program runs. */
+  maskTokens(tokens: readonly string[]): void {
+    this.#tokens = tokens;
+    this.#mask = undefined;
+    this.#log?.maskTokens(secretPatterns(withEncodings(tokens)));
   }
 
   #keepShared(secrets: readonly Buffer[]): void {
@@ -71,6 +80,7 @@ export class AttemptLog {
   open(id: ExecutionId, masks: Partial<RunLogOptions> = {}): RunLog {
     const { sink, clock, logLimits: limits } = this.#deps;
     this.#log ??= new RunLog({ ...id, sink, clock, limits, secrets: secretPatterns(this.secrets), ...masks });
+    if (this.#tokens.length > 0) this.maskTokens(this.#tokens);
     return this.#log;
   }
 

@@ -109,6 +109,7 @@ export class ServiceMode implements RunMode {
   async #follow(control: AttemptControl): Promise<void> {
     const { deps, life } = this.#context;
     const attempt = this.#attempt;
+    if (attempt.tokensMasked) await attempt.tokensMasked;
     if (this.host === undefined && isFinalizing(attempt.run) && !this.#definition.reopensToDrain) {
       await (await attempt.log.openFor(attempt.run, attempt.id)).end();
     } else if (this.host === undefined) {

@@ -5,15 +5,18 @@ import { apiVersionOf, type Lease, leases } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { type Random, sleep } from "#kube/ports.ts";
 import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
+import type { CacheStore } from "#stores/port.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { type SweepDeps, sweepArtifacts } from "../artifacts/artifact-sweep.ts";
 import type { CacheKeeper } from "../caches/cache-keeper.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";
+import { sweepSavedWorkspaces } from "./archive-sweep.ts";
 
 export interface SweeperDeps extends SweepDeps {
   readonly random: Random;
   readonly keeper?: Pick<LogKeeper, "sweep"> | undefined;
   readonly caches?: Pick<CacheKeeper, "sweep"> | undefined;
+  readonly savedWorkspaces?: CacheStore | undefined;
   /** The name of this Pod, which is recorded as the last sweeper. */
   readonly pod: string;
   readonly runtime: { readonly name: string; readonly uid: string };
@@ -49,6 +52,7 @@ export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promis
         if (removed > 0) logger.info("removed unreferenced artifacts", { runs: removed });
         await deps.keeper?.sweep(signal);
         await deps.caches?.sweep();
+        if (deps.savedWorkspaces) await sweepSavedWorkspaces(deps, deps.savedWorkspaces, intervalMs, signal);
         await deps.store.abandonUploads?.(clock.now() - abandonedMs);
       } else {
         waitMs = turn.dueInMs;

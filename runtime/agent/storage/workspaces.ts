@@ -4,6 +4,7 @@ import { workspaceFinalizer } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
+import { holdsRuns } from "#api/workspace-save.ts";
 import { workspaceLayout } from "#files/layout.ts";
 import { writeBinding } from "#files/orphaned-workspaces.ts";
 import { removeWorkspace, type WorkspaceOwner } from "#files/workspaces.ts";
@@ -32,6 +33,8 @@ export class Workspaces {
   readonly #used = new Set<string>();
   /** Names of workspaces whose directory is being removed. */
   readonly #removing = new Set<string>();
+  /** Names of workspaces that were removed after a save. A scheduler with a stale cache may still assign their Runs here. */
+  readonly #moved = new Set<string>();
   /** The preparation in progress for each workspace, by UID, so that two Runs cannot both treat it as new. */
   readonly #preparing = new Map<string, Promise<unknown>>();
   /** When this process began, in milliseconds since the epoch. */
@@ -51,6 +54,8 @@ export class Workspaces {
   refusal(name: string): string | undefined {
     if (this.#removing.has(name)) return `workspace ${name} is being removed from this Pod`;
     const workspace = this.#view.get(name);
+    if (workspace === undefined ? this.#moved.has(name) : holdsRuns(workspace))
+      return `workspace ${name} is being saved or restored`;
     // The workspace is not cached yet. Claim the Run anyway, because preparation does a live read.
     if (workspace === undefined) return undefined;
     if (workspace.metadata.deletionTimestamp !== undefined) {
@@ -106,7 +111,7 @@ export class Workspaces {
    * All other cases are checked, because the controller may not have recorded the use yet.
    */
   async #wasUsed({ metadata, status }: PersistentWorkspace, isThere: boolean): Promise<boolean> {
-    if (this.#used.has(metadata.uid)) return true;
+    if (this.#used.has(metadata.uid) || status?.restoreTime !== undefined) return true;
     const made = parseTime(metadata.creationTimestamp) ?? 0;
     if (status?.lastUsedTime === undefined && !isThere && made > this.#since) return false;
     const { client, self } = this.#deps;
@@ -151,6 +156,7 @@ export class Workspaces {
       if (live === undefined || live.metadata.uid !== uid || !this.#isOwned(live)) return;
       await removeWorkspace(files, workspaceLayout(files.root, name));
       this.#used.delete(uid);
+      if (live.status?.save?.archive !== undefined) this.#moved.add(name);
       const finalizers = live.metadata.finalizers?.filter((one) => one !== workspaceFinalizer);
       const { resourceVersion } = live.metadata;
       await client.of(persistentWorkspaces).patch(live.metadata, { metadata: { uid, resourceVersion, finalizers } });

@@ -35,6 +35,7 @@ function cacheServerOf({ deps, pools }: AttemptContext, { run, layout }: Attempt
 async function followTask(context: AttemptContext, attempt: Attempt, control: AttemptControl): Promise<void> {
   const { deps, life } = context;
   try {
+    if (attempt.tokensMasked) await attempt.tokensMasked;
     const log = await attempt.log.openFor(attempt.run, attempt.id);
     const end = await follow(deps, attempt.id, log, life);
     if ("exit" in end && end.exit.cause === "exited" && end.exit.leftoverProcesses > 0) {

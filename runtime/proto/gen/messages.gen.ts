@@ -192,7 +192,9 @@ export interface ForgetRequest {
 
 export type ForgetResponse = Readonly<Record<string, never>>;
 
-export type HealthRequest = Readonly<Record<string, never>>;
+export interface HealthRequest {
+  readonly liveOwnersOnly: boolean;
+}
 
 export interface HealthResponse {
   readonly healthy: boolean;

@@ -147,7 +147,9 @@ export const schema: Schema = {
       {"number":3,"name":"operation","type":"string"},
     ],
     ForgetResponse: [],
-    HealthRequest: [],
+    HealthRequest: [
+      {"number":1,"name":"liveOwnersOnly","type":"bool"},
+    ],
     HealthResponse: [
       {"number":1,"name":"healthy","type":"bool"},
       {"number":2,"name":"message","type":"string"},

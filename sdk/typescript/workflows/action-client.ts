@@ -49,6 +49,8 @@ export interface RetryOptions extends ActionOptions {
   readonly restartSuccessful?: boolean | undefined;
   /** In jobs with `batch`, runs only the items that failed or did not finish, and keeps the other results. */
   readonly failedItems?: boolean | undefined;
+  /** Continues each failed job from its failed step, with its existing files. The retry fails if that is no longer possible. */
+  readonly fromFailedStep?: boolean | undefined;
   /** New values for inputs. Jobs that use the changed inputs also run again. */
   readonly inputs?: Readonly<Record<string, unknown>> | undefined;
 }
@@ -93,7 +95,15 @@ function selectionOf({ gate, nodeFieldSelector }: GateSelection): { nodeFieldSel
   return { nodeFieldSelector: `name=${gate.replace(/[\\,=]/g, "\\$&")}` };
 }
 
-function retryOf({ job, allJobs, nodeFieldSelector, restartSuccessful, failedItems, inputs }: RetryOptions) {
+function retryOf({
+  job,
+  allJobs,
+  nodeFieldSelector,
+  restartSuccessful,
+  failedItems,
+  fromFailedStep,
+  inputs,
+}: RetryOptions) {
   if ([job, allJobs || undefined, nodeFieldSelector].filter((one) => one !== undefined).length > 1)
     throw new TypeError("job, allJobs and nodeFieldSelector cannot be combined; set only one of them");
   return {
@@ -101,6 +111,7 @@ function retryOf({ job, allJobs, nodeFieldSelector, restartSuccessful, failedIte
     ...(restartSuccessful && { restartSuccessful }),
     ...((job !== undefined || allJobs) && rerunParameters(job)),
     ...(failedItems && { failedItems }),
+    ...(fromFailedStep && { fromFailedStep }),
     ...(inputs && { inputs }),
   };
 }
@@ -139,7 +150,15 @@ export function actionClient(context: ClientContext): ActionClient {
       return act("Stop", name, options, ["gate", "nodeFieldSelector", "message"], { stop });
     },
     async retryWorkflowRun(name, options = {}) {
-      const own = ["job", "allJobs", "nodeFieldSelector", "restartSuccessful", "failedItems", "inputs"];
+      const own = [
+        "job",
+        "allJobs",
+        "nodeFieldSelector",
+        "restartSuccessful",
+        "failedItems",
+        "fromFailedStep",
+        "inputs",
+      ];
       return act("Retry", name, options, own, { retry: retryOf(options) });
     },
   };

@@ -117,6 +117,7 @@ const wanted: Record<(typeof actionFailureReasons)[number], [string, number]> = 
   UnsupportedAction: ["InvalidArgument", 400],
   WorkflowCompleted: ["FailedPrecondition", 409],
   WorkflowNotCompleted: ["FailedPrecondition", 409],
+  CannotContinueJob: ["FailedPrecondition", 409],
   ArtifactMissing: ["FailedPrecondition", 409],
   NameCollision: ["FailedPrecondition", 409],
   ChildRefused: ["FailedPrecondition", 409],

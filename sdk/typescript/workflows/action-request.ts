@@ -32,6 +32,7 @@ const codes: Readonly<Record<ActionFailureReason, ActionErrorCode>> = {
   ApprovalDenied: "PermissionDenied",
   WorkflowCompleted: "FailedPrecondition",
   WorkflowNotCompleted: "FailedPrecondition",
+  CannotContinueJob: "FailedPrecondition",
   ArtifactMissing: "FailedPrecondition",
   NameCollision: "FailedPrecondition",
   ChildRefused: "FailedPrecondition",

@@ -72,6 +72,9 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
   for (const id of jobIds([...order, ...Object.keys(jobs), ...before.map(({ job }) => job)])) {
     const status = jobs[id];
     const current = status === undefined ? undefined : (status.attempt ?? 1);
+    // After a Retry from the failed step, the current attempt includes Runs of earlier attempts.
+    const listed = new Set<string>();
+    if (status !== undefined) addCurrent(status, (runName) => listed.add(runName));
     for (const attempt of attemptsOf(id, before, current)) {
       // The children were read after the status, so they can include an attempt that has started since. Matrix instances are
       // exempt, because a Retry can move an instance to an ID that has had more attempts.
@@ -82,7 +85,8 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
       const top = walk.top ?? { job: id, attempt };
       const add = (runName: string, step: string, unconfirmed = false) =>
         steps.push({ runName, path: [...path, name, step], ...top, earlier, unconfirmed });
-      const isOf = (child: Child<KubeObject>) => child.job === id && child.attempt === attempt;
+      const isOf = (child: Child<KubeObject>) =>
+        child.job === id && child.attempt === attempt && !listed.has(child.object.metadata.name);
       if (status !== undefined && attempt === current) addCurrent(status, add);
       else for (const { object } of runs.filter(isOf).toSorted(byStart)) add(object.metadata.name, stepOf(object));
       for (const { object } of path.length + 1 < maxLevels ? workflowRuns.filter(isOf) : []) {

@@ -1,4 +1,5 @@
 /** Follows the task pages that work without Kubernetes, and runs the commands and programs in the guides. All tests share one local cluster. */
+
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
@@ -12,6 +13,7 @@ import { root } from "#test/integration/support/krt.ts";
 import { guidePages, runBlockTest, runnableBlocksOf } from "#test/support/guides/blocks.ts";
 import { exemptBlocks, kubernetesBlockTests } from "#test/support/guides/kubernetes.ts";
 import { localBlockTests } from "#test/support/guides/local.ts";
+import { followNightlyPage } from "#test/support/nightly-page.ts";
 import { findMissingLine, PageShell, parsePage, readTaskPage } from "#test/support/task-page.ts";
 
 const run = promisify(execFile);
@@ -108,6 +110,19 @@ test("task page schedule-workflow", async () => {
   await shell.follow(steps.slice(wait));
 });
 
+test("task page nightly-job, and a backfill whose successes are only in the archive", {
+  timeout: 600_000,
+}, async () => {
+  await using shell = await openShell();
+  await followNightlyPage(shell, "127.0.0.1");
+  const output = await shell.run(`
+    kubectl delete workflowruns --selector workflows.kruntimes.io/backfill
+    krt workflow backfill sales --from 2025-06-01 --to 2025-07-01
+    kubectl delete kwf sales
+  `);
+  expect(output).toMatch(/the cluster and the archive.*\n1 succeeded, 0 failed, 30 skipped/s);
+});
+
 test("every task page is tested here or on Kubernetes", async () => {
   const here = [
     "agent-sandbox",
@@ -117,9 +132,9 @@ test("every task page is tested here or on Kubernetes", async () => {
     "github-workflow",
     "schedule-workflow",
   ];
-  const onKubernetes = ["install", "kind", "own-image", "s3-artifacts"];
+  const onKubernetes = ["alert-runbook", "gitea-build", "install", "kind", "own-image", "s3-artifacts"];
   const pages = await readdir(join(root, "docs/tasks"));
-  const onBoth = ["process-files", "batch-workflow"];
+  const onBoth = ["nightly-job", "process-files", "batch-workflow"];
   expect(pages.sort()).toEqual([...here, ...onKubernetes, ...onBoth].map((name) => `${name}.md`).sort());
 });
 

@@ -8,11 +8,12 @@ import fc from "fast-check";
 import { SessionRelay } from "#agent-link/session-relay.ts";
 import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { runs, runtimes } from "#api/resources.ts";
+import { runs, runtimes, workflows } from "#api/resources.ts";
 import { type ServeGatewayOptions, serveGateway } from "#gateway/server.ts";
 import { addSessionRoutes } from "#gateway/sessions/routes.ts";
 import { Callers } from "#gateway/tasks/callers.ts";
 import { addTaskRoutes } from "#gateway/tasks/routes.ts";
+import { addWebhookRoute } from "#gateway/webhooks/routes.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
@@ -61,6 +62,7 @@ const routes = [
   "GET sessions/session",
   "GET sessions/session/connect",
   "DELETE sessions/session",
+  "POST workflows/hook/webhook",
   "GET functions",
   "POST functions/handler/call",
   "PUT functions/handler/http/a/b",
@@ -91,6 +93,8 @@ async function start(change: Partial<ServeGatewayOptions>) {
   await client.of(runtimes).create({ metadata: { name: "bash", namespace }, spec: { template } });
   for (const [name, spec] of Object.entries(stored))
     await client.of(runs).create({ metadata: { name, namespace }, spec } as Run);
+  const hook = { on: { webhook: { if: "body.mode" } }, jobs: { a: { "runs-on": "bash", steps: [{ run: "true" }] } } };
+  await client.of(workflows).create({ metadata: { name: "hook", namespace }, spec: hook });
   const agent = createServer(({ headers }, response) =>
     response.setHeader("connection", "close").end(JSON.stringify(headers)),
   );
@@ -127,6 +131,7 @@ async function start(change: Partial<ServeGatewayOptions>) {
       addFunctionRoutes(app, { ...deps, router });
       addSessionRoutes(app, { ...deps, sessions: new SessionRelay(client, link), sessionsRequireCreate: true });
       addTaskRoutes(app, deps);
+      addWebhookRoute(app, deps);
     },
     ...change,
   });

@@ -221,6 +221,7 @@ describe("the page of a Workflow", () => {
     await eventually(() => names(page)).toEqual(["ci-1", "ci-10"]);
     await region(page, "Jobs").getByText("1 step, needs build").waitFor({ state: "attached" });
     expect(await page.locator(".outline .edge").count()).toBe(1);
+    await page.getByText(/Last result:.*Succeeded.*Last success: .* ago/).waitFor();
     const times = await region(page, "Schedule").locator("time").all();
     const upcoming = await Promise.all(times.map((time) => time.getAttribute("datetime")));
     expect(upcoming).toEqual(Array(5).fill(expect.stringMatching(/-02-29T03:00/)));

@@ -17,7 +17,7 @@ import { isConflict } from "#kube/transport.ts";
 import { step } from "#machines/lib/settle.ts";
 import { type RunEvent, restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
 import { type Agent, createAgent } from "#runtime/agent/agent.ts";
-import type { Collections } from "#runtime/agent/deps.ts";
+import type { AgentDeps, Collections } from "#runtime/agent/deps.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
@@ -72,6 +72,7 @@ export class AgentWorld {
   serviceEndpoint: Promise<RunEndpoint> = Promise.resolve({ protocol: "HTTP", url: "unix:/services" });
   /** The state that the next agent inherits from the previous agent. Defaults to none. */
   collections: Collections | undefined;
+  issuer: AgentDeps["issuer"];
   agent: Agent | undefined;
   #alive = { yes: false };
   /** The number of volume calls in progress. */
@@ -122,6 +123,7 @@ export class AgentWorld {
       store: this.hasStore ? guarded("store", this.store) : undefined,
       git: { fetch: () => Promise.reject(new Error("no git here")) },
       references: guarded("references", this.references),
+      issuer: this.issuer,
       sink: guarded("sink", this.sink),
       self: {
         pod: this.identity.name,

@@ -2,7 +2,9 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { JobStatus, StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { type JobEvent, restoreJob } from "#machines/job/machine.ts";
+import { archiveOf } from "../samples/samples.ts";
 import { arranged, noAction, type Scene } from "./arranged.ts";
+import { namespace } from "./pool.ts";
 import { arrangeNeeds, arrangeQueue, arrangeSuspension, jobScenes, suspensionEvents } from "./turns.ts";
 import { artifact, job, step, WorkflowStage } from "./workflow-stage.ts";
 
@@ -202,6 +204,37 @@ function followsTwice(snapshot: AnyMachineSnapshot, event: JobEvent): JobEvent |
   return isEnd ? { ...next, retry } : next;
 }
 
+const continued: Scene<WorkflowStage, JobEvent> = {
+  name: "a job that a Retry continues from its failed step",
+  start: restoreJob({ phase: "Waiting", attempt: 2, steps: stepsAt(["Succeeded", "Waiting"]) }),
+  events: ({ value }) => (value === "Waiting" ? [ready] : []),
+  follows: (_, { type }) => (type === "INPUTS_RESOLVED" ? start : undefined),
+  async build() {
+    const stage = new WorkflowStage({ spec: alone }, ({ status }) => status?.jobs?.[subject]?.phase);
+    await stage.start();
+    await stage.exists();
+    await stage.setWorkspace(subject, { phase: "Bound", boundPod: "p", boundPodUID: "u" });
+    await stage.succeed(subject, "test");
+    await stage.fail(subject, "package");
+    await stage.until(async () => (await stage.state()) === "Failed");
+    // The Suspend keeps the job in Waiting until its path begins.
+    await Promise.all([stage.ask("Retry", { retry: { fromFailedStep: true } }), stage.ask("Suspend")]);
+    await stage.until(async () => (await stage.subject()).status?.phase === "Suspended");
+    return stage;
+  },
+};
+
+const archive = archiveOf("save");
+const saved: JobEvent = { type: "WORKSPACE_SAVED", archive, reason: "NodeDrain", now };
+const move: JobEvent[] = [saved, { type: "RESTORE_DUE" }, { type: "RESTORE_STARTED", now }];
+const saveProblem: JobEvent = { type: "SAVE_PROBLEM", message };
+const bound = { phase: "Bound", boundPod: "p", boundPodUID: "u" } as const;
+const save = { reason: "NodeDrain", time: completionTime } as const;
+
+/** A job that needs its saved files at once. */
+const followsMove = (snapshot: AnyMachineSnapshot, event: JobEvent): JobEvent | undefined =>
+  move.includes(event) ? move[move.indexOf(event) + 1] : followsCleaning(snapshot, event);
+
 const shared = jobScenes(WorkflowStage, restoreJob, build);
 
 export const jobArrangements = arranged<WorkflowStage, JobEvent>({
@@ -210,6 +243,24 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
     ...shared.queue(),
     shared.suspended,
     shared.backlog,
+    continued,
+    scene({
+      name: "a job whose Pod must go",
+      spec: { jobs: { build: cleaning } },
+      events: (snapshot) => {
+        if (snapshot.value === "Waiting") return [ready];
+        if (snapshot.value === "Running") return [saved, saveProblem, timeOut];
+        return phasesOf(snapshot)[0] === "Stopping" ? [steps("Cancelled", "Running")] : [saved];
+      },
+      follows: followsMove,
+    }),
+    scene({
+      name: "a job that waits long at a gate",
+      spec: { jobs: { build: gated } },
+      events: ({ value }) =>
+        value === "Waiting" ? [ready] : [saved, saveProblem, { type: "GATE_WAITING", waitedMs: 600_000 }],
+      follows: followsGate,
+    }),
     scene({ name: "a job by itself", spec: alone, events }),
     scene({
       name: "a job without a Runtime",
@@ -349,6 +400,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
     STEPS_FINISHED: noAction,
     async INPUTS_RESOLVED(stage) {
       await stage.exists();
+      if ((await stage.subject()).status?.suspended) await stage.ask("Resume");
       if (hasFirst(stage) && stage.fixture.spec.parallelism === undefined) {
         await stage.succeed("first", "test", { artifactRefs: [artifact("dist")] });
       }
@@ -403,6 +455,18 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
       await stage.hasWorkspace(subject);
       stage.refuses = persistentWorkspaces.kind;
       await stage.deleteChild(persistentWorkspaces, await stage.workspaceName(subject));
+    },
+    WORKSPACE_SAVED: (stage) => stage.setWorkspace(subject, { ...bound, save: { ...save, request: "save", archive } }),
+    SAVE_PROBLEM: (stage) => stage.setWorkspace(subject, { ...bound, save: { ...save, error: message } }),
+    async RESTORE_DUE(stage) {
+      const key = { namespace, name: await stage.workspaceName(subject) };
+      await stage.plane.client.of(persistentWorkspaces).patch(key, { metadata: { finalizers: null } });
+    },
+    RESTORE_STARTED: noAction,
+    async GATE_WAITING(stage) {
+      await stage.pool.enableSaving();
+      await stage.setWorkspace(subject, bound);
+      await stage.plane.elapse(599_000);
     },
     TIME_OUT: noAction,
     SUSPENSION_SEEN: arrangeSuspension,

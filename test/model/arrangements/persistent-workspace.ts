@@ -1,12 +1,14 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
-import { workspaceFinalizer } from "#api/labels.ts";
+import { annotations, workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
+import { pendingRestore, pendingSave } from "#api/workspace-save.ts";
 import type { FaultRequest } from "#apiserver/index.ts";
 import { createPersistentWorkspace } from "#controllers/persistent-workspace/index.ts";
 import { type PersistentWorkspaceEvent, restorePersistentWorkspace } from "#machines/persistent-workspace/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { timestamp } from "#util/time.ts";
+import { archiveOf } from "../samples/samples.ts";
 import { arranged, noAction, type Scene, type Stage } from "./arranged.ts";
 import { namespace, Pool } from "./pool.ts";
 
@@ -20,7 +22,7 @@ type Sample<T extends PersistentWorkspaceEvent["type"]> = Extract<PersistentWork
 
 interface WorkspaceFixture {
   readonly ttlSeconds?: number;
-  readonly spec?: Pick<PersistentWorkspaceSpec, "mode" | "pod">;
+  readonly spec?: Pick<PersistentWorkspaceSpec, "mode" | "pod" | "restoreFrom">;
   readonly finalizers?: readonly string[];
   /** The first request of this kind is lost. */
   readonly loses?: (request: FaultRequest) => boolean;
@@ -72,6 +74,18 @@ class WorkspaceStage implements Stage {
     }
   }
 
+  async patch(patch: object): Promise<void> {
+    await this.plane.client.of(persistentWorkspaces).patch({ name, namespace }, patch);
+  }
+
+  /** Reports the result of the pending save or restore, as the agent would. */
+  async report(error?: string): Promise<void> {
+    const workspace = await this.plane.client.of(persistentWorkspaces).get({ name, namespace });
+    const save = pendingSave(workspace.status);
+    const report = { request: save ?? pendingRestore(workspace), archive: save && archiveOf(save), error };
+    await this.patch({ metadata: { annotations: { [annotations.transferReport]: JSON.stringify(report) } } });
+  }
+
   deleteSubject(): Promise<unknown> {
     return this.plane.client.of(persistentWorkspaces).delete({ name, namespace });
   }
@@ -111,6 +125,35 @@ const expiry: Sample<"TTL_SEEN"> = {
 const loss: Sample<"LOSE"> = { type: "LOSE", reason: "BoundPodDeleted", message, now };
 const use = (activeRuns: number): Sample<"USE"> => ({ type: "USE", activeRuns, now });
 const unused: Sample<"UNUSED"> = { type: "UNUSED", lastUsedTime: timestamp(now), now };
+
+const saveNeeded: Sample<"SAVE_NEEDED"> = {
+  type: "SAVE_NEEDED",
+  reason: "Requested",
+  request: "save",
+  isOfJob: false,
+  activeRuns: 0,
+  isBackingOff: false,
+  now,
+};
+const termination: Sample<"LOSE"> = { ...loss, reason: "BoundPodDeleting" };
+
+function saveResults(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
+  if (pendingSave(statusOf(snapshot)) === undefined) return [];
+  return [
+    { type: "SAVED", archive: archiveOf("save"), now },
+    { type: "SAVE_FAILED", message, now },
+  ];
+}
+
+function saving(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
+  const { save } = statusOf(snapshot);
+  if (save === undefined) return [saveNeeded, { type: "SAVE_UNSUPPORTED", reason: "Requested", message, now }];
+  return [
+    ...saveResults(snapshot),
+    { type: "SAVE_UNNEEDED", isOfRunningJob: false },
+    ...(save.request ? [termination] : []),
+  ];
+}
 
 const start = restorePersistentWorkspace(undefined);
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as typeof start).context.status;
@@ -190,6 +233,22 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
       { Pending: () => [bindTo(true)], Bound: () => [loss], Lost: () => [expiry] },
     ),
     scene(
+      "a workspace that is saved",
+      { finalizers: [workspaceFinalizer] },
+      { Pending: () => [bindTo(true)], Bound: saving, Lost: saveResults },
+    ),
+    scene(
+      "a workspace that is restored",
+      { finalizers: [workspaceFinalizer], spec: { restoreFrom: { name: "old", archive: archiveOf("old") } } },
+      {
+        Pending: () => [bindTo(true)],
+        Bound: () => [
+          { type: "RESTORED", now },
+          { type: "RESTORE_FAILED", message, now },
+        ],
+      },
+    ),
+    scene(
       "a workspace whose image is not allowed",
       { spec: { mode: "DedicatedPod", pod: { image: "node:22" } } },
       { Pending: () => [{ type: "POD_FAILED", problems: [{ kind: "NotAllowedByRuntime", message }], now }] },
@@ -220,9 +279,20 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
       await stage.pool.ensureRuntime();
       await stage.exists();
     },
-    async LOSE(stage) {
-      await stage.pool.deletePod(podName);
+    async LOSE(stage, event) {
+      await stage.pool.deletePod(podName, event === termination ? 300 : 0);
     },
+    async SAVE_NEEDED(stage) {
+      await stage.pool.enableSaving();
+      await stage.plane.settle();
+      await stage.patch({ spec: { save: true } });
+    },
+    SAVE_UNSUPPORTED: (stage) => stage.patch({ spec: { save: true } }),
+    SAVE_UNNEEDED: (stage) => stage.patch({ spec: { save: false } }),
+    SAVED: (stage) => stage.report(),
+    SAVE_FAILED: (stage) => stage.report(message),
+    RESTORED: (stage) => stage.report(),
+    RESTORE_FAILED: (stage) => stage.report(message),
     TTL_SEEN: noAction,
     async DELETED(stage) {
       await stage.exists();

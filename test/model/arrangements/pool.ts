@@ -2,6 +2,7 @@ import { agentVersions } from "#api/agent-version.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
+import { podTemplate } from "#controllers/runtime-pool/pod-template.ts";
 import { controllerReference, type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 
@@ -42,6 +43,16 @@ export class Pool {
     if (!items.some(({ metadata }) => metadata.name === name)) await this.createPod(name);
   }
 
+  /** Gives the Runtime and its Pods an artifact store, and turns on `saveWorkspaces`. */
+  async enableSaving(): Promise<void> {
+    const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "store" } };
+    const runtime = await this.#client
+      .of(runtimes)
+      .patch({ name: "bash", namespace }, { spec: { artifactStore, saveWorkspaces: true } });
+    const template = podTemplate(runtime, { image: "kruntimes", clusterUid: "cluster" });
+    await this.#client.of(replicaSets).patch({ name: "runtime-bash-1", namespace }, { spec: { template } });
+  }
+
   deleteRuntime(): Promise<unknown> {
     return this.#client.of(runtimes).delete({ name: "bash", namespace });
   }
@@ -70,9 +81,9 @@ export class Pool {
     return this.#client.of(pods).patch({ name, namespace }, { status }, { subresource: "status" });
   }
 
-  /** Deletes a Pod at once, as the loss of its node would. */
-  deletePod(name: string): Promise<unknown> {
-    return this.#client.of(pods).delete({ name, namespace }, { gracePeriodSeconds: 0 });
+  /** By default, deletes a Pod at once, as the loss of its node would. */
+  deletePod(name: string, gracePeriodSeconds = 0): Promise<unknown> {
+    return this.#client.of(pods).delete({ name, namespace }, { gracePeriodSeconds });
   }
 }
 

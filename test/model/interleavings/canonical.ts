@@ -46,7 +46,7 @@ function isOfPastAttempt({ status }: WorkflowRun, { metadata }: Stored): boolean
 function fingerprint(object: Stored): string {
   const { kind, metadata, spec, status } = object;
   if (kind === "WorkflowAction") return serialize(spec);
-  if (kind === "PersistentWorkspace") return serialize([metadata.name, spec, status]);
+  if (kind === "PersistentWorkspace") return serialize([metadata.name, metadata.annotations, spec, status]);
   if (kind === "Run") {
     const { termination, workspace } = (object as Run).spec;
     // A request to terminate makes no difference to a Run that has ended.

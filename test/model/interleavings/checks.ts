@@ -1,5 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
-import { runs, workflowActions } from "#api/resources.ts";
+import { persistentWorkspaces, runs, workflowActions } from "#api/resources.ts";
 import type { Change } from "#apiserver/index.ts";
 import { resultRules } from "#test/simulation/guarantees/results.ts";
 import { actionRules } from "#test/simulation/rules/actions.ts";
@@ -20,6 +20,7 @@ import {
   type Write,
   workflowOf,
 } from "./objects.ts";
+import { digestOfFiles } from "./saves.ts";
 import type { Violation } from "./search.ts";
 
 const changeTypes = { create: "ADDED", update: "MODIFIED", delete: "DELETED" } as const;
@@ -36,7 +37,7 @@ const changeOf = ({ verb, object }: Write, previous: Stored | undefined): Change
 const dependsOnOthers = ({ verb, object: { kind } }: Write): boolean =>
   verb === "create" ? kind === "Run" : kind === "WorkflowRun" || kind === "WorkflowAction";
 
-/** Checks each write against the simulation's rules, and against the two rules below. */
+/** Checks each write against the simulation's rules, and against the rules below. */
 export function checkWrites(before: Objects, writes: readonly Write[]): Violation[] {
   const violations: Violation[] = [];
   const report: Report = (rule, subject, details) => violations.push({ rule, details: `${subject}: ${details}` });
@@ -62,6 +63,7 @@ export function checkWrites(before: Objects, writes: readonly Write[]): Violatio
     const change = changeOf(write, named(earlier, write.object.metadata.name));
     for (const rule of rules) rule.change?.(change);
     for (const run of all([write.object], runs)) checkStart(earlier, write.verb, run, report);
+    if (write.verb === "create") checkFiles(earlier, write.object, report);
     checkRecords(earlier, objects, report);
   }
   return violations;
@@ -75,6 +77,18 @@ function checkStart(before: Objects, verb: Write["verb"], run: Run, report: Repo
   if (run.status?.phase !== "Running" || old?.status?.phase === "Running") return;
   const first = started.find((other) => attemptOf(other) === attemptOf(run));
   if (first !== undefined) report("no attempt starts twice", attemptOf(run), `first as Run ${first.metadata.name}`);
+}
+
+/** A workspace that is created again must get the files of all its Runs. Admission rejects a Run that has no workspace. */
+function checkFiles(before: Objects, created: Stored, report: Report): void {
+  for (const { metadata, spec } of all([created], persistentWorkspaces)) {
+    const [, digest = digestOfFiles([], "")] = spec.restoreFrom?.archive.split(":") ?? [];
+    if (digest !== digestOfFiles(before, metadata.name))
+      report("a job continues with its latest files", metadata.name, digest);
+  }
+  for (const { metadata, spec } of all([created], runs)) {
+    if (!named(before, spec.workspace?.name)) report("a step's workspace exists", metadata.name, "it is missing");
+  }
 }
 
 /** A pending WorkflowAction that loses its record would be applied again. */

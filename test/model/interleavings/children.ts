@@ -1,5 +1,7 @@
+import { agentVersions } from "#api/agent-version.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
+import { annotations } from "#api/labels.ts";
 import { retryOf } from "#api/runs.ts";
 import { type Seen, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
@@ -12,24 +14,34 @@ import {
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace/machine.ts";
 import { type RunEvent, restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
+import { timestamp } from "#util/time.ts";
 import { memoize } from "./canonical.ts";
 import { metadataOf, now } from "./objects.ts";
+import { podStateOf } from "./saves.ts";
 
 const readyPod = (name: string): Pod => ({
-  metadata: metadataOf(name),
+  metadata: { ...metadataOf(name), annotations: { [annotations.agentVersion]: `${agentVersions.current}` } },
   spec: { containers: [] },
   status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
 });
 
 const original = readyPod("pod");
 const replacement = readyPod("replacement");
+const leaving: Partial<Record<string, Pod>> = {
+  cordoned: {
+    ...original,
+    metadata: { ...original.metadata, annotations: { [annotations.cordonedAt]: timestamp(now) } },
+  },
+  terminating: { ...original, metadata: { ...original.metadata, deletionTimestamp: timestamp(now) } },
+  deleted: replacement,
+};
 
 /** Reconciles a workspace. Returns undefined if its status stays the same. */
 export function reconcileWorkspace(
   workspace: PersistentWorkspace,
   isPodLost: boolean,
 ): PersistentWorkspace | undefined {
-  const pod = isPodLost ? replacement : original;
+  const pod = isPodLost ? replacement : (leaving[podStateOf(workspace) ?? ""] ?? original);
   const seen: Seen = {
     workspace,
     runtimeExists: true,
@@ -40,6 +52,7 @@ export function reconcileWorkspace(
     activeRuns: 0,
     lastCompletion: undefined,
     usageDue: 0,
+    saving: {},
   };
   const { snapshot, changed } = settle({
     machine: persistentWorkspaceMachine,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { modelOf } from "./model.ts";
 import { type Bounds, explore, summarize } from "./search.ts";
-import { diamond, gate, matrix } from "./workflows.ts";
+import { diamond, gate, matrix, movingJob } from "./workflows.ts";
 
 const isFull = process.env.KRT_MODEL === "full";
 
@@ -18,6 +18,7 @@ const cases = [
       { actions: 2, lostPods: 0, crashes: 0 },
     ],
   },
+  { name: "a job that moves", scenario: movingJob, bounded: [lossAndCrash] },
   { name: "a diamond", scenario: diamond, bounded: [actionAndCrash, lossAndCrash] },
   { name: "a matrix of two", scenario: matrix, bounded: [actionAndCrash, lossAndCrash] },
 ];

@@ -1,8 +1,10 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { Run } from "#api/kinds/run.ts";
 import { apiVersion } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowActions } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { holdsRuns } from "#api/workspace-save.ts";
 import { lacksTtl } from "#controllers/workflow-run/children/follow-ups.ts";
 import { namedRuns } from "#controllers/workflow-run/children/names.ts";
 import { advance } from "#controllers/workflow-run/run/advance.ts";
@@ -24,6 +26,7 @@ import {
   workflowOf,
 } from "./objects.ts";
 import { prefixesOf, reconcile } from "./reconcile.ts";
+import { notices, podStateOf, transferSuccessors } from "./saves.ts";
 import type { Bounds, Model, Move } from "./search.ts";
 import type { ActionRequest, Scenario } from "./workflows.ts";
 
@@ -50,7 +53,7 @@ export function sourceOf(jobs: Scenario["jobs"]): Source {
 }
 
 /** Returns the states and moves of one WorkflowRun, its children and its WorkflowActions. */
-export function modelOf({ jobs, requests }: Scenario, defect: Partial<Steps> = {}): Model<State> {
+export function modelOf({ jobs, requests, givesNotice }: Scenario, defect: Partial<Steps> = {}): Model<State> {
   const steps: Steps = { advance, reconcileWorkspace, ...defect };
   const source = sourceOf(jobs);
   const canonical = createCanonicalizer();
@@ -110,14 +113,12 @@ export function modelOf({ jobs, requests }: Scenario, defect: Partial<Steps> = {
 
   function childMoves(state: State): Move<State>[] {
     const { objects, workspacesInUse } = state.stored;
-    const bound = workspacesWithPod(state);
     return [
       ...workspacesInUse.flatMap(
         (each) => (state.lost.includes(each.metadata.name) ? withoutPod(each) : withPod(each)) ?? [],
       ),
-      ...all(objects, runs).flatMap((run) =>
-        bound.includes(run.spec.workspace?.name ?? "") ? successorsWithPod(run) : successorsWithoutPod(run),
-      ),
+      ...workspacesInUse.flatMap((each) => transferSuccessors(each, objects)),
+      ...all(objects, runs).flatMap((run) => (hasPod(state, run) ? successorsWithPod(run) : successorsWithoutPod(run))),
     ].map((next) => update(state, next));
   }
 
@@ -145,6 +146,16 @@ export function modelOf({ jobs, requests }: Scenario, defect: Partial<Steps> = {
     return found.map((each) => ({ ...each, next: { ...each.next, lost: stillInUse(state.lost, each.next.stored) } }));
   }
 
+  const podNotices = (state: State): Move<State>[] =>
+    state.stored.workspacesInUse
+      .filter(({ status }) => status?.phase === "Bound")
+      .flatMap(notices)
+      .map((next) => ({
+        ...update(state, next),
+        label: `the Pod of ${next.metadata.name} is ${podStateOf(next)}`,
+        costs: "lostPods",
+      }));
+
   async function moves(state: State, left: Bounds): Promise<Move<State>[]> {
     const independent = independentWrite(state);
     if (independent !== undefined) return [update(state, independent)];
@@ -153,7 +164,7 @@ export function modelOf({ jobs, requests }: Scenario, defect: Partial<Steps> = {
     // A run that waits for nothing but a person is not stuck, even if the bound on WorkflowActions is reached.
     if (found.length === 0 && waitsForPerson(state)) found.push(request(state, { action: "Resume" }));
     for (const spec of left.actions > 0 ? requests : []) found.push({ ...request(state, spec), costs: "actions" });
-    if (left.lostPods > 0 && !state.hasNewAction) found.push(...podLosses(state));
+    if (left.lostPods > 0 && !state.hasNewAction) found.push(...(givesNotice ? podNotices(state) : podLosses(state)));
     return found;
   }
 
@@ -178,6 +189,15 @@ const workspacesWithPod = ({ stored, lost }: State): string[] =>
   stored.workspacesInUse
     .filter(({ metadata, status }) => status?.phase === "Bound" && !lost.includes(metadata.name))
     .map(({ metadata }) => metadata.name);
+
+/** A Pod that is leaving finishes the Runs that it has, and gets no others. */
+function hasPod({ stored, lost }: State, { spec, status }: Run): boolean {
+  const workspace = named(stored.workspacesInUse, spec.workspace?.name);
+  if (workspace === undefined || lost.includes(workspace.metadata.name) || podStateOf(workspace) === "deleted")
+    return false;
+  if (podStateOf(workspace) && (status?.phase ?? "Pending") !== "Pending") return true;
+  return workspace.status?.phase === "Bound" && !holdsRuns(workspace);
+}
 
 /** Any subset of the workspaces may share the lost Pod. Choosing the subset this late covers every placement. */
 const podLosses = (state: State): Move<State>[] =>

@@ -7,6 +7,8 @@ export interface Scenario {
   readonly jobs: Record<string, JobSpec>;
   /** The WorkflowActions that a user may create at any time. */
   readonly requests: readonly ActionRequest[];
+  /** Pods are cordoned or deleted gracefully instead of being lost at once, so their workspaces are saved. */
+  readonly givesNotice?: true;
 }
 
 const gateName = "gate";
@@ -41,4 +43,12 @@ export const gate: Scenario = {
     { action: "Stop", stop: theGate },
     { action: "Retry", retry: { nodeFieldSelector: "name=deploy", restartSuccessful: true } },
   ],
+};
+
+export const movingJob: Scenario = {
+  jobs: {
+    deploy: job({ steps: [script("plan"), { name: gateName, suspend: {} }, { ...script("unlock"), if: "always()" }] }),
+  },
+  requests: everyVerb,
+  givesNotice: true,
 };

@@ -1,3 +1,4 @@
+import type { WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
 import type { PodProblem } from "#machines/persistent-workspace/pod-problems.ts";
 import { parseTime } from "#util/time.ts";
 import {
@@ -30,6 +31,17 @@ const hasExpired: HandlesEvent = (_, event) =>
 
 /** The usage of a lost workspace still changes, because its unused time starts when the last Run ends. */
 const usageFields = ["activeRuns", "lastUsedTime", "conditions"];
+
+const saveOf = (status: Status) => (status.save ?? {}) as Partial<WorkspaceSave>;
+const isSaving = (status: Status) => "request" in saveOf(status) && !("archive" in saveOf(status));
+const saveResults = { SAVED: isSaving, SAVE_FAILED: isSaving };
+
+const startsSave: HandlesEvent = (before, event) => {
+  if ("request" in saveOf(before)) return false;
+  if (field(event, "reason") === "PodDeletion") return true;
+  const isBusy = field(event, "isOfJob") === true || field(event, "activeRuns") !== 0;
+  return !field(event, "isBackingOff") && !(field(event, "reason") === "Rollout" && isBusy);
+};
 
 /** Reports whether the condition would change. */
 function conditionChanged(
@@ -75,8 +87,14 @@ export const persistentWorkspaceOracle: Oracle = {
         }),
     },
     Bound: {
+      ...always("RESTORED", "RESTORE_FAILED"),
+      ...saveResults,
+      SAVE_NEEDED: startsSave,
+      SAVE_UNSUPPORTED: (before, event) => !saveOf(before).request && saveOf(before).error !== field(event, "message"),
       ...always("LOSE", "DELETED"),
       TTL_SEEN: hasExpired,
+      SAVE_UNNEEDED: (before, event) =>
+        saveOf(before).archive ? !field(event, "isOfRunningJob") : has(before, "save"),
       ...usage,
       POD_READY: (before) => conditionChanged(before, "PodReady", { status: "True", reason: "PodReady" }),
       POD_NOT_READY: (before, event) =>
@@ -92,7 +110,7 @@ export const persistentWorkspaceOracle: Oracle = {
       NOT_DELETED: true,
       FINALIZER_LEFT: (before) => !has(before, "boundPodUID"),
     },
-    Lost: { FINALIZER_LEFT: true, ...usage, TTL_SEEN: hasExpired },
+    Lost: { ...saveResults, FINALIZER_LEFT: true, ...usage, TTL_SEEN: hasExpired },
   },
   leadsTo: {
     WAIT: ["Pending"],
@@ -101,6 +119,13 @@ export const persistentWorkspaceOracle: Oracle = {
     POD_FAILED: ["Lost"],
     DELETED: ["Released"],
     TTL_SEEN: ({ before }) => [before.phase === "Lost" ? "Lost" : "Released"],
+    RESTORE_FAILED: ["Lost"],
+    RESTORED: ["stays"],
+    SAVE_NEEDED: ["stays"],
+    SAVE_UNSUPPORTED: ["stays"],
+    SAVE_UNNEEDED: ["stays"],
+    SAVED: ["stays"],
+    SAVE_FAILED: ["stays"],
     USE: ["stays"],
     UNUSED: ["stays"],
     POD_READY: ["stays"],
@@ -111,9 +136,26 @@ export const persistentWorkspaceOracle: Oracle = {
   writersOf: () => ["controller"],
   check: (move) => {
     const { before, after, event, effects } = move;
-    const { "completionTime exactly at an end": _, ...shared } = common({ terminal }, move, usageFields);
+    const { "completionTime exactly at an end": _, ...shared } = common({ terminal }, move, [
+      ...usageFields,
+      ...(isSaving(before) ? ["save"] : []),
+    ]);
     return claims({
       ...shared,
+      "a requested save holds Runs": event.type !== "SAVE_NEEDED" || isSaving(after),
+      "a saved workspace holds Runs": !saveOf(after).archive || "request" in saveOf(after),
+      "the archive is recorded": event.type !== "SAVED" || saveOf(after).archive === field(event, "archive"),
+      "Saved is True exactly while an archive is recorded":
+        (condition(after, "Saved")?.status === "True") === "archive" in saveOf(after),
+      "a failed save is explained, and lets Runs continue":
+        !["SAVE_FAILED", "SAVE_UNSUPPORTED"].includes(event.type) ||
+        (!saveOf(after).request &&
+          String(field(event, "message")).startsWith(String(saveOf(after).error?.slice(0, 100)))),
+      "a discarded save leaves nothing": event.type !== "SAVE_UNNEEDED" || !has(after, "save"),
+      "only a successful restore lets Runs start":
+        has(after, "restoreTime") === (has(before, "restoreTime") || event.type === "RESTORED"),
+      "a failed restore is recorded as the reason, and leaves no finalizer":
+        event.type !== "RESTORE_FAILED" || (after.reason === "RestoreFailed" && effects.includes("removeFinalizer")),
       "a bound Pod never changes": !has(before, "boundPodUID") || before.boundPodUID === after.boundPodUID,
       "nothing is bound twice": after.phase !== "Bound" || before.phase === "Bound" || before.phase === "Pending",
       "a released workspace is never bound again": before.phase !== "Released" || after.phase !== "Bound",

@@ -51,7 +51,8 @@ function afterFailure({ before, event }: Move): readonly string[] {
   if (serving.includes(before.phase)) return [reason === "Timeout" ? "Timeout" : "Failed"];
   if (before.phase !== "Running") return ["Pending"];
   if (has(before, "snapshot")) return ["Paused"];
-  const listed = retry.reasons.length === 0 || retry.reasons.some((each) => each === reason);
+  const selected: unknown[] = [...retry.reasons, ...(retry.exitCodes ?? [])];
+  const listed = selected.length === 0 || selected.includes(reason) || selected.includes(field(event, "exitCode"));
   if (listed && !final.includes(reason) && number(before.attempt) < retry.maxAttempts) return ["Pending"];
   return [reason === "Timeout" ? "Timeout" : "Failed"];
 }

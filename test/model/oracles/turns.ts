@@ -119,8 +119,13 @@ const firstAttempt = (job: Status) => (job.opened as { attempt: number } | undef
 export function retriedOrFailed(before: Status, event: object, reason?: unknown): Outcome {
   const { retry, isEnding, noRetry } = event as RetryFacts;
   const wasRejected = ((before.steps ?? []) as readonly Status[]).some((step) => step.reason === "GateStopped");
+  const bad = ((before.steps ?? []) as readonly Status[]).find(
+    ({ phase, continued }) => phase === "Cancelled" || (phase === "Failed" && !continued),
+  );
+  const cause = bad?.phase === "Failed" ? bad.reason : reason;
   const isRetried =
     retry &&
+    (retry.reasons?.some((listed) => listed === cause) ?? true) &&
     !isEnding &&
     !noRetry &&
     !wasRejected &&

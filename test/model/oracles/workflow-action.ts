@@ -36,9 +36,18 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
     gates.reduce((sum, gate) => sum + ("bytes" in gate ? gate.bytes : Number.POSITIVE_INFINITY), 0) > freeBytes &&
     "InvalidOutputParameters",
   INPUTS_INVALID: () => "InvalidInputs",
-  RETRY_PLANNED({ jobIds, changedInputs: [input], outputsUseChangedInputs, missingArtifact, addedBytes, freeBytes }) {
+  RETRY_PLANNED({
+    jobIds,
+    changedInputs: [input],
+    outputsUseChangedInputs,
+    missingArtifact,
+    cannotContinue,
+    addedBytes,
+    freeBytes,
+  }) {
     if (!(jobIds[0] || (input && outputsUseChangedInputs))) return "NothingToRetry";
     if (missingArtifact) return "ArtifactMissing";
+    if (cannotContinue) return "CannotContinueJob";
     return input !== undefined && addedBytes > 0 && addedBytes > freeBytes && "InvalidInputs";
   },
   RUN_RECREATED: () => undefined,

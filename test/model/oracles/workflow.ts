@@ -133,6 +133,8 @@ const otherWorkspace = ({ before }: Move) =>
 const isBetweenSteps = (before: Status) =>
   stepsOf(before).every((each) => hasEnded(each) || each.phase === "Waiting") && !stepsOf(before).every(hasEnded);
 
+const moving = always("WORKSPACE_SAVED", "RESTORE_STARTED", "RESTORE_DUE");
+
 const jobRules: Oracle = {
   terminal: ends,
   handles: {
@@ -146,15 +148,14 @@ const jobRules: Oracle = {
       "CANNOT_START",
       "INPUTS_RESOLVED",
     ),
-    Queued: always(
-      "CANCEL",
-      "EMPTY_WORKSPACE_LOST",
-      "WORKSPACE_MISSING",
-      "NAME_TAKEN",
-      "WORKSPACE_REFUSED",
-      "SLOTS_SEEN",
-      "DUE",
-    ),
+    Queued: {
+      CANCEL: true,
+      EMPTY_WORKSPACE_LOST: nothingEnded,
+      WORKSPACE_MISSING: nothingEnded,
+      NAME_TAKEN: nothingEnded,
+      WORKSPACE_REFUSED: nothingEnded,
+      ...always("SLOTS_SEEN", "DUE"),
+    },
     Running: {
       STEPS: stepsDiffer,
       ...always("STEPS_FINISHED", "CANCEL", "TIME_OUT", "WORKSPACE_LOST"),
@@ -162,9 +163,15 @@ const jobRules: Oracle = {
       WORKSPACE_MISSING: nothingEnded,
       NAME_TAKEN: nothingEnded,
       WORKSPACE_REFUSED: (_, event) => field(event, "duringOwnSteps") !== true,
+      SAVE_PROBLEM: true,
+      ...moving,
     },
-    Suspended: { STEPS: stepsDiffer, ...always("CANCEL", "TIME_OUT", "WORKSPACE_LOST") },
-    Stopping: { STEPS: stepsDiffer, STEPS_ENDED: true, SUSPENSION_SEEN: true },
+    Suspended: {
+      STEPS: stepsDiffer,
+      ...always("CANCEL", "TIME_OUT", "WORKSPACE_LOST", "SAVE_PROBLEM", "WORKSPACE_SAVED"),
+      GATE_WAITING: (_, event) => number(field(event, "waitedMs")) >= 10 * 60_000,
+    },
+    Stopping: { STEPS: stepsDiffer, STEPS_ENDED: true, SUSPENSION_SEEN: true, ...moving },
   },
   leadsTo: {
     INPUTS_RESOLVED: ["Queued"],
@@ -181,6 +188,11 @@ const jobRules: Oracle = {
     WORKSPACE_MISSING: ["stays"],
     WORKSPACE_REFUSED: ({ before }) => [stepsOf(before).some(isActive) ? "Stopping" : "Failed"],
     TIME_OUT: ["Stopping"],
+    WORKSPACE_SAVED: ["stays"],
+    RESTORE_STARTED: ["stays"],
+    RESTORE_DUE: ["stays"],
+    SAVE_PROBLEM: ["stays"],
+    GATE_WAITING: ["stays"],
   },
   writersOf: () => ["controller"],
   check: (move) => {
@@ -194,20 +206,37 @@ const jobRules: Oracle = {
         after.phase !== "Stopping" || before.phase === "Stopping" || steps.some(isActive) || has(after, "stopTime"),
       "a job that must end, and may clean up, says since when":
         has(after, "stopTime") === (after.phase === "Stopping" && (isAsked(after) || after.reason === "Timeout")),
-      "a workspace is ordered only as long as no step has ended":
-        !effects.includes("createWorkspace") || isRepeat || !stepsOf(before).some(hasEnded),
+      "a job that is ready keeps the steps of a Retry, or gets a workspace":
+        move.event.type !== "INPUTS_RESOLVED" ||
+        (nothingEnded(before) ? effects.includes("createWorkspace") : !differs(steps, before.steps)),
+      "a workspace is ordered only as long as no step has ended, or to restore its files":
+        !effects.includes("createWorkspace") ||
+        move.event.type === "RESTORE_DUE" ||
+        isRepeat ||
+        !stepsOf(before).some(hasEnded),
       "an attempt begins with all steps and in a workspace of its own":
         !isRepeat || (steps.every((each) => each.phase === "Waiting") && effects.includes("createWorkspace")),
       "only another attempt raises the number, by one, and the one before is remembered":
         isRepeat === number(after.attempt) > Math.max(1, number(before.attempt)) &&
         (!isRepeat || attemptsOf(after).at(-1)?.number === number(after.attempt) - 1),
       "at most 100 names are tried": Number(after.collision ?? 0) <= 100,
+      "a job keeps its archive until a workspace takes it over, or the attempt is repeated":
+        after.savedFiles ===
+        (isRepeat || move.event.type === "RESTORE_STARTED"
+          ? undefined
+          : (field(move.event, "archive") ?? before.savedFiles)),
+      "a move changes no step": !(move.event.type in moving) || !differs(steps, stepsOf(before)),
+      "a restore creates a workspace": move.event.type !== "RESTORE_DUE" || effects.includes("createWorkspace"),
+      "only a long wait at a gate asks for a save":
+        effects.includes("saveWorkspace") === (move.event.type === "GATE_WAITING"),
+      "a job that stays says why":
+        move.event.type !== "SAVE_PROBLEM" || after.cannotMove === field(move.event, "message"),
       "no step outlives its job": !isEnd || steps.every(hasEnded),
       "a job succeeds only by its steps": after.phase !== "Succeeded" || (steps.length > 0 && steps.every(endedWell)),
       "a job with a bad step does not succeed":
         after.phase !== "Succeeded" || !steps.some((each) => each.phase === "Failed" && each.continued !== true),
       "steps are listed when the job is ready":
-        after.phase === "Waiting" ? !has(after, "steps") : isEnd || steps.length > 0,
+        after.phase === "Waiting" ? has(after, "steps") === has(before, "steps") : isEnd || steps.length > 0,
       "a step never disappears": steps.length >= stepsOf(before).length,
       "an artifact is never withdrawn, but by another attempt":
         isRepeat ||

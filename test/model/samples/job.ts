@@ -2,7 +2,7 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { type JobEvent, type JobSnapshot, restoreJob } from "#machines/job/machine.ts";
 import { maxCollisions } from "#machines/step/status.ts";
-import { artifact, at, bucket, type Samples, type Walk } from "./samples.ts";
+import { archiveOf, artifact, at, bucket, type Samples, type Walk } from "./samples.ts";
 import { cleaningUp, commonJobSamples, outOfTime, queueSamples, resumedRun, suspendedRun } from "./turns.ts";
 
 const message = "text for people";
@@ -70,6 +70,7 @@ export const jobSamples: Samples<JobEvent> = {
   WORKSPACE_LOST: [
     { type: "WORKSPACE_LOST", outputs: { tests: "failed" }, message, now: at(15) },
     { type: "WORKSPACE_LOST", retry, message, now: at(15) },
+    { type: "WORKSPACE_LOST", retry: { ...retry, reasons: ["WorkspaceLost"] }, message, now: at(15) },
   ],
   EMPTY_WORKSPACE_LOST: [{ type: "EMPTY_WORKSPACE_LOST", message, now: at(3) }],
   WORKSPACE_MISSING: [{ type: "WORKSPACE_MISSING" }],
@@ -78,6 +79,13 @@ export const jobSamples: Samples<JobEvent> = {
     { type: "WORKSPACE_REFUSED", reason: "ChildRefused", message, now: at(3) },
     { type: "WORKSPACE_REFUSED", reason: "PodStartFailed", duringOwnSteps: true, message, now: at(3) },
   ],
+  WORKSPACE_SAVED: [
+    { type: "WORKSPACE_SAVED", archive: archiveOf("save"), reason: "NodeDrain", image: "bash:5", now: at(10) },
+  ],
+  RESTORE_DUE: [{ type: "RESTORE_DUE" }],
+  RESTORE_STARTED: [{ type: "RESTORE_STARTED", image: "bash:6", now: at(11) }],
+  SAVE_PROBLEM: [{ type: "SAVE_PROBLEM", message }],
+  GATE_WAITING: [599_999, 600_000].map((waitedMs) => ({ type: "GATE_WAITING", waitedMs })),
   SUSPENSION_SEEN: [suspendedRun, resumedRun],
   TIME_OUT: [{ type: "TIME_OUT", message, now: at(18) }],
 };
@@ -85,6 +93,13 @@ export const jobSamples: Samples<JobEvent> = {
 export const jobWalk: Walk = {
   samples: jobSamples,
   starts: [
+    // After a Retry from the failed step.
+    restoreJob({
+      phase: "Waiting",
+      attempt: 2,
+      opened: { runAttempt: 2, attempt: 2, workspace: "ci-build-1a2b3c4d" },
+      steps: [step("test", "Succeeded"), step("package", "Waiting")],
+    }),
     restoreJob({
       phase: "Queued",
       attempt: 1,
@@ -92,7 +107,7 @@ export const jobWalk: Walk = {
       steps: [step("test", "Waiting"), step("package", "Waiting")],
     }),
   ],
-  minimumPaths: 346,
+  minimumPaths: 384,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobSnapshot;
     const { steps, reason, collision, artifacts, continued, pauseTime, attempt = 1, opened } = context.status;

@@ -1,7 +1,7 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { PersistentWorkspaceEvent, PersistentWorkspaceSnapshot } from "#machines/persistent-workspace/machine.ts";
 import type { PodProblem } from "#machines/persistent-workspace/pod-problems.ts";
-import { at, type Samples, type Walk } from "./samples.ts";
+import { archiveOf, at, type Samples, type Walk } from "./samples.ts";
 
 const message = "text for people";
 const pod = { runtime: "bash", pod: "pod-a", podUID: "uid-a", path: "/workspace/persistent/ws" };
@@ -74,17 +74,50 @@ export const persistentWorkspaceSamples: Samples<PersistentWorkspaceEvent> = {
     { type: "POD_NOT_READY", reason: "PodNotReady", message, now: at(40) },
     { type: "POD_NOT_READY", reason: "ServiceCrashing", message, now: at(40) },
   ],
+  SAVE_NEEDED: (
+    [
+      {},
+      { isOfJob: true },
+      { activeRuns: 1 },
+      { isBackingOff: true },
+      { reason: "NodeDrain", isOfJob: true, activeRuns: 1 },
+      { reason: "PodDeletion", isBackingOff: true },
+    ] as const
+  ).map((facts) => ({
+    type: "SAVE_NEEDED",
+    reason: "Rollout",
+    request: "save",
+    isOfJob: false,
+    activeRuns: 0,
+    isBackingOff: false,
+    now: at(50),
+    ...facts,
+  })),
+  SAVE_UNSUPPORTED: [{ type: "SAVE_UNSUPPORTED", reason: "NodeDrain", message, now: at(50) }],
+  SAVE_UNNEEDED: [true, false].map((isOfRunningJob) => ({ type: "SAVE_UNNEEDED", isOfRunningJob })),
+  SAVED: [{ type: "SAVED", archive: archiveOf("save"), now: at(51) }],
+  SAVE_FAILED: [{ type: "SAVE_FAILED", message, now: at(51) }],
+  RESTORED: [{ type: "RESTORED", now: at(12) }],
+  RESTORE_FAILED: [{ type: "RESTORE_FAILED", message, now: at(12) }],
   NOT_DELETED: [{ type: "NOT_DELETED" }],
   FINALIZER_LEFT: [{ type: "FINALIZER_LEFT" }],
 };
 
 export const persistentWorkspaceWalk: Walk = {
   samples: persistentWorkspaceSamples,
-  minimumPaths: 8,
+  minimumPaths: 10,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as PersistentWorkspaceSnapshot;
-    const { boundPodUID, reason, activeRuns, lastUsedTime, conditions } = context.status;
+    const { boundPodUID, reason, activeRuns, lastUsedTime, conditions, save } = context.status;
     const ready = conditions?.find((each) => each.type === "PodReady")?.status;
-    return [value, boundPodUID, reason, activeRuns, lastUsedTime, ready];
+    return [
+      value,
+      boundPodUID,
+      reason,
+      activeRuns,
+      lastUsedTime,
+      ready,
+      save && [save.request, save.archive].map(Boolean),
+    ];
   },
 };

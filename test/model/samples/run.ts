@@ -58,6 +58,17 @@ export const runSamples: Samples<RunEvent> = {
     },
     { type: "FAIL", reason: "Timeout", message, outputs: { tests: "3 failed" }, retry: once, now: at(100) },
     { type: "FAIL", reason: "OutputsInvalid", message, exitCode: 0, retry: twice, now: at(100) },
+    ...[3, 4].map(
+      (exitCode) =>
+        ({
+          type: "FAIL",
+          reason: "ExitNonZero",
+          message,
+          exitCode,
+          retry: { ...twice, exitCodes: [3] },
+          now: at(100),
+        }) as const,
+    ),
     { type: "FAIL", reason: "StartFailed", message, retry: timeouts, now: at(100) },
     { type: "FAIL", reason: "Timeout", message, retry: once, now: at(100) },
     { type: "FAIL", reason: "Timeout", message, retry: timeouts, now: at(100) },

@@ -42,3 +42,6 @@ export function artifact(name: string, runUID: string): ArtifactRef {
     digest: `sha256:${"0123456789abcdef".repeat(4)}`,
   };
 }
+
+/** Returns the ID of an archive that the given save has stored. */
+export const archiveOf = (request: string): string => `${request}.1@sha256:${"0".repeat(64)}`;

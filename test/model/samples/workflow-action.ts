@@ -110,6 +110,8 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     { ...rerun, freeBytes: 9 },
     { ...rerun, jobIds: [], outputsUseChangedInputs: true },
     { ...rerun, missingArtifact: message },
+    { ...rerun, missingArtifact: message, cannotContinue: message },
+    { ...changed, freeBytes: 9, cannotContinue: message },
     changed,
     { ...changed, jobIds: [] },
     { ...changed, jobIds: [], outputsUseChangedInputs: true },
@@ -127,6 +129,6 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
 
 export const workflowActionWalk: Walk = {
   samples: workflowActionSamples,
-  minimumPaths: 21,
+  minimumPaths: 23,
   essence: ({ value, context }) => [value, context.status.reason, context.status.resultingWorkflow !== undefined],
 };

@@ -63,6 +63,7 @@ const newRegion = { ...rerun, changedInputs: ["region"], outputsUseChangedInputs
 const unknownOutput = 'gate a/ask does not expect the output "no": its outputs are ok';
 const missingArtifact =
   'step "one" of job "use" needs artifact "dist" from job "make", which is not being retried and did not produce that artifact';
+const cannotContinue = 'job "a" cannot continue from its failed step, because its workspace no longer exists';
 const badSelector = '"job" is not a valid selector term: use FIELD=VALUE or FIELD!=VALUE';
 const badInput = 'spec.retry.inputs.zone: Workflow "ci" has no input "zone". Available inputs: region.';
 /** Outputs that fill the status. */
@@ -205,6 +206,12 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     spec: { action: "Retry" },
     reports: [retry, { ...rerun, jobIds: ["use"], missingArtifact }],
     rejection: missingArtifact,
+  },
+  "a Retry from the failed step without a workspace": {
+    status: { ...failed, jobs: { ...jobs, a: { phase: "Failed", steps: [{ name: "ask", phase: "Succeeded" }] } } },
+    spec: { action: "Retry", retry: { fromFailedStep: true } },
+    reports: [retry, { ...rerun, cannotContinue }],
+    rejection: cannotContinue,
   },
   "a Retry with inputs for a full status": {
     status: {

@@ -63,8 +63,8 @@ export interface Objects {
   readonly bytesLeft?: number;
 }
 
-export const workspaceName = ({ attempt = 1, collision = 0 }: JobStatus) =>
-  childWorkspaceName({ owner, job: { id: "build" }, jobAttempt: attempt, collision });
+export const workspaceName = ({ attempt = 1, collision = 0, opened }: JobStatus) =>
+  childWorkspaceName({ owner, job: { id: "build" }, jobAttempt: attempt, collision, opened });
 
 export function ownedRun(name: string, status?: Run["status"], spec: Partial<Run["spec"]> = {}): Found<Run> {
   return {

@@ -232,6 +232,7 @@ testObservers("job", {
     }),
   }),
   sentBy: { ...sentByRetry, STEPS: "the statecharts of the steps" },
+  impossible: { "a job that has kept its files requests no workspace": /INPUTS_RESOLVED 1; .*WORKSPACE_REFUSED 2/ },
 });
 
 test.each([

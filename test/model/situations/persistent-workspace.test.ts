@@ -1,7 +1,8 @@
 import { expect } from "vitest";
-import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
-import { workspaceFinalizer } from "#api/labels.ts";
+import type { PersistentWorkspaceSpec, WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
+import { annotations, workspaceFinalizer } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
+import type { TransferReport } from "#api/workspace-save.ts";
 import type { SeenPod } from "#controllers/persistent-workspace/dedicated-pod.ts";
 import { type Seen, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import { makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
@@ -14,6 +15,7 @@ import {
 import type { PodProblem } from "#machines/persistent-workspace/pod-problems.ts";
 import type { LoseReason, UnboundReason } from "#machines/persistent-workspace/status.ts";
 import { timestamp } from "#util/time.ts";
+import { archiveOf } from "../samples/samples.ts";
 import { observed, type Situation, testObservers } from "./situations.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");
@@ -36,7 +38,7 @@ const bind = { runtime: "bash", pod: "a", podUID: "a-uid", path: "/workspace/per
 
 /** By default, the Runtime has one ready Pod, and a Run has just ended. `false` removes an event of that default. */
 function situation({ meta, spec, ...given }: Given, expected: Expected | ((status: Status) => Expected) = {}): Case {
-  const metadata = { name: "w", uid: "w-uid", creationTimestamp: ago(119_999), ...meta };
+  const metadata = { name: "w", uid: "w-uid", resourceVersion: "1", creationTimestamp: ago(119_999), ...meta };
   const seen = {
     workspace: { metadata, spec: { runtime: "bash", ...spec } },
     runtimeExists: true,
@@ -55,6 +57,7 @@ function situation({ meta, spec, ...given }: Given, expected: Expected | ((statu
       BIND: bind,
       NOT_DELETED: {},
       POD_READY: { now },
+      SAVE_UNNEEDED: status.save !== undefined && { isOfRunningJob: false },
       ...(typeof expected === "function" ? expected(status) : expected),
       ...(status.boundPod === undefined && { LOSE: false, USE: false, UNUSED: false }),
     };
@@ -76,7 +79,38 @@ const notReady: Expected = {
   POD_NOT_READY: { reason: "PodNotReady", message: "Pod a is not ready; its files are still there", now },
 };
 const lost = (found: Pod | undefined, reason: LoseReason, text: string, others: Expected = {}) =>
-  situation({ podNamed: () => found }, { LOSE: { reason, message: `Pod a ${text}`, now }, ...others });
+  situation({ podNamed: () => found }, (status) => ({
+    LOSE: { reason, message: `Pod a ${text}`, now },
+    SAVE_FAILED: isSaving(status) &&
+      reason !== "BoundPodDeleting" && { message: "the Pod ended before the save had finished", now },
+    ...others,
+  }));
+const isSaving = ({ save }: Status) => save?.request !== undefined && save.archive === undefined;
+const request = "w-uid-1";
+const reported = (report: TransferReport) => ({
+  meta: { annotations: { [annotations.transferReport]: JSON.stringify(report) } },
+});
+const needsSave = (reason: WorkspaceSave["reason"], given: Given, others: Expected = {}) =>
+  situation({ saving: {}, ...given }, ({ save }) => ({
+    SAVE_NEEDED: { reason, request, isOfJob: false, activeRuns: 0, isBackingOff: save?.error !== undefined, now },
+    SAVE_UNNEEDED: false,
+    ...others,
+  }));
+const draining = { [annotations.draining]: ago(0) };
+
+/** The default Pod has an old agent, so this workspace is not bound to it. */
+const restoring = (result: { error?: string }, expected: Expected) =>
+  situation(
+    {
+      spec: { restoreFrom: { name: "old", archive: archiveOf("old") } },
+      areOutdated: true,
+      ...reported({ request: "w-uid-restore", ...result }),
+    },
+    ({ restoreTime }) => ({
+      ...waits("waiting for Runtime bash to replace its outdated Pods"),
+      ...(restoreTime === undefined && expected),
+    }),
+  );
 const finalizers = [workspaceFinalizer];
 const withFinalizer = { BIND: { ...bind, finalizer: true }, FINALIZER_LEFT: {} };
 const spec = { ttlSecondsAfterUnused: 0 };
@@ -246,6 +280,36 @@ testObservers("persistent-workspace", {
     "the Runs were deleted unnoticed": situation({ lastCompletion: undefined }, ({ activeRuns, lastUsedTime }) => ({
       UNUSED: activeRuns === 1 && lastUsedTime !== ago(0) && { lastUsedTime: ago(0), now },
     })),
+    "a user asks for a save": needsSave("Requested", { spec: { save: true } }),
+    "a rollout drains the Pod": needsSave("Rollout", { podNamed: () => pod({ annotations: draining }) }),
+    "the node is cordoned": needsSave("NodeDrain", {
+      podNamed: () => pod({ annotations: { ...draining, [annotations.cordoned]: "true" } }),
+    }),
+    "a Pod that saves is terminating": needsSave(
+      "PodDeletion",
+      { podNamed: () => pod({ deletionTimestamp: ago(0) }) },
+      { LOSE: { reason: "BoundPodDeleting", message: "Pod a is being deleted", now } },
+    ),
+    "the Runtime does not save": situation(
+      { spec: { save: true } },
+      {
+        SAVE_UNSUPPORTED: { reason: "Requested", message: expect.stringContaining("spec.saveWorkspaces"), now },
+        SAVE_UNNEEDED: false,
+      },
+    ),
+    "the agent has saved the files": situation(reported({ request, archive: archiveOf(request) }), (status) => ({
+      SAVED: isSaving(status) && { archive: archiveOf(request), now },
+    })),
+    "the agent could not save the files": situation(reported({ request, error: "full" }), (status) => ({
+      SAVE_FAILED: isSaving(status) && { message: "full", now },
+    })),
+    "the report is about an earlier save": situation(reported({ request: "w-uid-0", archive: archiveOf("w-uid-0") })),
+    "the report names the archive of another workspace": situation(reported({ request, archive: archiveOf("other") })),
+    "the agent has restored the files": restoring({}, { RESTORED: { now } }),
+    "the agent could not restore the files": restoring(
+      { error: "damaged" },
+      { RESTORE_FAILED: { message: "damaged", now } },
+    ),
     "the Pod is not ready": situation({ podNamed: () => pod({}, "Pending") }, notReady),
     "the Pod is deleted": lost(undefined, "BoundPodDeleted", "no longer exists", notReady),
     "the Pod has ended": lost(pod({}, "Failed"), "BoundPodFailed", "has ended", notReady),

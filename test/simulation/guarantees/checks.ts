@@ -16,6 +16,7 @@ export const guaranteeChecks = {
   "the cleanup steps of an Action run": 3,
   "cleanup jobs run": 3,
   "a successful job runs again only for a reason": 4,
+  "a Retry from the failed step repeats no earlier step": 4,
   "a kept result is still valid": 5,
   "nothing of a discarded attempt is visible": 5,
   "rejected, stopped or replaced work does not restart": 6,
@@ -23,6 +24,7 @@ export const guaranteeChecks = {
   "one member of a concurrency group is in progress": 7,
   "one member of a concurrency group has processes": 7,
   "a scheduled run follows its entry's policy": 8,
+  "a called run has its caller's scheduled time": 8,
 } as const;
 
 export type GuaranteeCheck = keyof typeof guaranteeChecks;

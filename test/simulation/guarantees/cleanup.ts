@@ -85,6 +85,8 @@ export function cleanupRules(world: World): Rule {
     const first = steps.findIndex(
       ({ status }) => status.phase !== "Skipped" && !(status.phase === "Succeeded" || status.continued),
     );
+    // Work that has not started in this attempt can still list the steps that a Retry has kept.
+    if (parent.status.startTime === undefined) return;
     if (parent.status.phase === "Succeeded" || steps.every(({ status }) => status.phase === "Skipped")) return;
     for (const [index, step] of steps.entries()) {
       const earlier = first >= 0 && index > first ? steps[first]?.status.phase : undefined;

@@ -27,15 +27,22 @@ export function discardedAttemptRules(world: World): Rule {
     );
     if (isRetry) check(`WorkflowRun ${flow.metadata.name}`, Object.keys(flow.status?.outputs ?? {}));
     if (reopened.length === 0) return;
+    // A Retry from the failed step keeps the workspace, and the Runs that the job's status still lists.
+    const continued = isRetry ? reopened.filter(({ status }) => status.opened?.workspace !== undefined) : [];
+    const producers = new Set<string | undefined>(continued.flatMap(runsOf).map(({ metadata }) => metadata.uid));
     for (const { subject, status } of reopened.filter(({ status }) => !hasEnded(status.phase))) {
-      check(subject, Object.keys({ ...status.outputs, ...status.artifacts }));
+      const artifacts = Object.values(status.artifacts ?? {}).filter((ref) => !producers.has(runUidOf(ref)));
+      check(subject, [...Object.keys(status.outputs ?? {}), ...artifacts.map(({ name }) => name)]);
     }
     const kept = jobsOf(world, flow)
       .filter(({ key }) => !reopened.some((job) => job.key === key))
+      .concat(continued)
       .flatMap(runsOf);
     const replaced = jobsOf(world, old).filter(({ key }) => isRetry || reopened.some((job) => job.key === key));
     for (const { metadata, spec } of replaced.flatMap(runsOf).filter((run) => !kept.includes(run))) {
-      discarded.add(metadata.uid).add(spec.workspace?.name);
+      discarded.add(metadata.uid);
+      if (!continued.some(({ status }) => status.opened?.workspace === spec.workspace?.name))
+        discarded.add(spec.workspace?.name);
     }
   }
 

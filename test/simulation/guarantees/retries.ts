@@ -10,6 +10,7 @@ import type { Rule } from "../rules/rule.ts";
 import type { World } from "../world.ts";
 import { canBeCleanupJob, conditionValue } from "./conditions.ts";
 import {
+  allStepsOf,
   appliedBy,
   attemptOf,
   definitionOf,
@@ -64,6 +65,12 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
         successors.some((each) => jsonEqual(each.status, status));
       world.check("a kept result is still valid", isValid, subject, details);
     }
+    const next = successors.find((each) => each.status.steps !== undefined && !hasEnded(each.status.phase));
+    if (next !== undefined)
+      world.check("a kept result is still valid", retry.fromFailedStep === true && !isStale, subject, details);
+    // A job with a condition can be reopened only to be skipped.
+    const startsAgain = successors.length > 0 && kept === undefined && (next !== undefined || spec.if === undefined);
+    if (retry.fromFailedStep && status.phase === "Failed" && startsAgain) checkKeptSteps(world, job, next);
     if (status.phase !== "Succeeded") continue;
     const hasReason =
       isStale ||
@@ -75,6 +82,16 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
       (mentionsInput(spec.strategy) && (successors.length === 0 || JSON.stringify(spec).includes("strategy."))) ||
       (hasGate && precedes(id, (other) => usesInput(jobs[other]) || mentionsInput(jobs[other]?.strategy)));
     world.check("a successful job runs again only for a reason", kept !== undefined || hasReason, subject, details);
+  }
+}
+
+function checkKeptSteps(world: World, job: JobView, next: JobView | undefined): void {
+  const kept = next ? allStepsOf(world, next) : [];
+  for (const { subject, status } of stepsOf(world, job).flatMap((step) => [...stepsOf(world, step), step])) {
+    if (status.phase !== "Succeeded" && status.reason !== "ConditionNotMet") return;
+    if (status.phase !== "Succeeded") continue;
+    const isKept = kept.some((step) => jsonEqual(step.status, status));
+    world.check("a Retry from the failed step repeats no earlier step", isKept, subject, "its result was discarded");
   }
 }
 

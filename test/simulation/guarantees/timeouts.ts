@@ -7,7 +7,16 @@ import { parseDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
 import type { Rule } from "../rules/rule.ts";
 import { maxSkewMs, type World } from "../world.ts";
-import { allStepsOf, attemptOf, type JobView, jobsOf, onRunUpdate, ownerOf, type StepView } from "./views.ts";
+import {
+  allStepsOf,
+  attemptOf,
+  definitionOf,
+  type JobView,
+  jobsOf,
+  onRunUpdate,
+  ownerOf,
+  type StepView,
+} from "./views.ts";
 
 /** How far a timeout may be off, in milliseconds. It allows for two wrong clocks and for the latency of requests. */
 export const toleranceMs = 2 * maxSkewMs + 1000;
@@ -47,7 +56,11 @@ export function deadlinesOf(world: World, flow: WorkflowRun): Deadline[] {
   const isPending = !hasEnded(status?.phase) && !hasFired && status?.shutdown !== "Terminate" && !hasOnlyCleanupSteps;
   const steps = jobs.flatMap((job) => allStepsOf(world, job));
   return [
-    ...deadline(status?.startTime, timeoutMsOf(spec), { subject: `WorkflowRun ${metadata.name}`, isPending, hasFired }),
+    ...deadline(status?.startTime, timeoutMsOf(spec) ?? timeoutMsOf(definitionOf(world, flow)), {
+      subject: `WorkflowRun ${metadata.name}`,
+      isPending,
+      hasFired,
+    }),
     ...[...jobs, ...steps.filter((step) => step.spec.uses !== undefined)].flatMap(workDeadline),
     ...steps.flatMap(gateDeadline),
   ];

@@ -59,7 +59,7 @@ export function jobsOf(world: World, flow: WorkflowRun): JobView[] {
 export function stepsOf(world: World, { subject, spec, status }: JobView | StepView): StepView[] {
   const specs = "steps" in spec ? spec.steps : world.lastVersion(actions, spec.uses ?? "")?.spec.steps;
   // A job with services has a setup step before the steps that its author wrote.
-  const added = (status.steps?.length ?? 0) - (specs?.length ?? 0);
+  const added = Math.max(0, (status.steps?.length ?? 0) - (specs?.length ?? 0));
   return (status.steps ?? []).map((step, index) => ({
     subject: `${subject} step ${step.name}`,
     spec: specs?.[index - added] ?? {},

@@ -148,7 +148,10 @@ export class ScheduleRules implements Rule {
     const violations = this.#recentVersions(entry).map(({ schedule, copies, times }) => {
       const { concurrencyPolicy: policy, startingDeadlineSeconds = Number.POSITIVE_INFINITY } = schedule;
       if (!times.includes(time) || time > this.#now + maxSkewMs) return "a run starts only for a time of its entry";
-      if (!isDeepStrictEqual(schedule.inputs, object.spec.inputs)) return "a run has the inputs of its entry";
+      const { scheduledTime = "", inputs } = object.spec;
+      if (Date.parse(scheduledTime) !== time) return "a run has its scheduled time";
+      if (!isDeepStrictEqual({ ...schedule.inputs, time: scheduledTime }, inputs))
+        return "a run has the inputs of its entry";
       if (others((run) => run.time === time && !run.isUnconfirmed) >= copies) return "a scheduled time starts one run";
       if (times.some((later) => later > time && later < decidedAfter))
         return "only the latest missed time starts a run";
@@ -189,6 +192,8 @@ export class ScheduleRules implements Rule {
     if (!hasEnded(status?.phase)) return "a schedule deletes only runs that have ended";
     // With an archive, the cluster's retention also deletes runs.
     if (isStoppedBySchedule(run.object) || this.#world.archive !== undefined) return undefined;
+    const ttlSeconds = this.#world.lastVersion(workflows, entry.workflow)?.spec.ttlSecondsAfterFinished ?? Infinity;
+    if (this.#now + reactionMs >= (run.endedAt ?? 0) + ttlSeconds * 1000) return undefined;
     const newer = entry.runs.filter((each) => each !== run && each.time >= run.time && each.phases.has(status?.phase));
     const isExcess = entry.versions.some(({ schedule }) => newer.length >= historyLimit(schedule, status?.phase));
     return isExcess ? undefined : "an entry keeps as many runs as its history limits specify";

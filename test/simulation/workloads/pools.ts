@@ -24,6 +24,7 @@ function specOf(name: PoolName, drainSeconds: number): RuntimeSpec {
     replicas,
     capacity: { resources: { ...capacity } },
     drain: { timeout: `${drainSeconds}s` },
+    rollout: { waitTimeout: `${drainSeconds}s` },
     template: { spec: { containers: [{ name: "runtime", image: "bash:5" }] } },
     ...(store ? { artifactStore: storeIn(claimName) } : {}),
   };

@@ -33,7 +33,7 @@ export function randomScheduleEntry(dice: Dice, key = "entry", now = 0): Schedul
     ...(dice.chance(0.2) && { suspend: dice.chance(0.5) }),
     ...(dice.chance(0.5) && { successfulJobsHistoryLimit: dice.int(0, 1) }),
     ...(dice.chance(0.5) && { failedJobsHistoryLimit: dice.int(0, 2) }),
-    inputs: { entry: key, exit: dice.pick(["0", "0", "1"]) },
+    inputs: { entry: key, exit: dice.pick(["0", "0", "1"]), time: "${{ run.scheduled-time }}" },
   };
 }
 
@@ -75,7 +75,8 @@ function randomSpec(dice: Dice, runtime: string, schedule: readonly Schedule[]):
   const cleanup = [{ name: "clean", run: `sim lasts ${dice.pick([10, 20_000])}` }];
   return {
     on: { schedule },
-    inputs: { entry: { default: "manual" }, exit: { default: "0" } },
+    inputs: { entry: { default: "manual" }, exit: { default: "0" }, time: {} },
+    ...(dice.chance(0.3) && { ttlSecondsAfterFinished: dice.pick([0, 30]) }),
     jobs: {
       work: { "runs-on": runtime, steps },
       cleanup: { "runs-on": runtime, needs: ["work"], if: "always()", steps: cleanup },

@@ -26,7 +26,11 @@ export async function createWorkflowRun(person: Person, runtimeNames: readonly s
   }
   for (const [name, spec] of Object.entries(program.workflows)) {
     const jobs = withHazards(dice, spec.jobs, grouping);
-    await person.create(workflows, { metadata: { name }, spec: { ...spec, ...randomGroup(dice, grouping / 2), jobs } });
+    const ttl = dice.chance(0.1) && { ttlSecondsAfterFinished: dice.int(0, 40) };
+    await person.create(workflows, {
+      metadata: { name },
+      spec: { ...spec, ...ttl, ...randomGroup(dice, grouping / 2), jobs },
+    });
   }
   const spec = {
     ...(dice.chance(0.15) && { timeout: `${dice.int(15, 60)}s` }),

@@ -7,6 +7,7 @@ import { containment } from "./local/containment.ts";
 import { functions } from "./local/functions.ts";
 import { sessionPorts, sessions } from "./local/sessions.ts";
 import { workflows } from "./local/workflows.ts";
+import { workspaces } from "./local/workspaces.ts";
 
 export const localBlockTests: readonly BlockTest[] = [
   ...commandLine,
@@ -17,4 +18,5 @@ export const localBlockTests: readonly BlockTest[] = [
   ...functions,
   ...sessions,
   ...sessionPorts,
+  ...workspaces,
 ];

@@ -39,10 +39,11 @@ export interface Versitygw extends AsyncDisposable {
  * Starts the server, and builds it from its Go module on first use.
  * @param host an address of this machine
  * @param sidecar stores metadata in files, because ext4 extended attributes are too small for an object with 1,000 parts
+ * @param parent the directory in which the server's directory is created
  */
-export async function startVersitygw(host = "127.0.0.1", sidecar?: string): Promise<Versitygw> {
+export async function startVersitygw(host = "127.0.0.1", sidecar?: string, parent = tmpdir()): Promise<Versitygw> {
   const built = await promisify(execFile)(join(import.meta.dirname, "../../cluster/build.sh"), ["versitygw"]);
-  const root = await mkdtemp(join(tmpdir(), "krt-s3-"));
+  const root = await mkdtemp(join(parent, "krt-s3-"));
   await mkdir(join(root, bucket));
   const address = `${host}:${await freePort(host)}`;
   const server = spawn(

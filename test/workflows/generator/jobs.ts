@@ -84,7 +84,7 @@ function generateJob(
     ...(needs.length > 0 && { needs: needs.map((need) => need.id) }),
     ...(dice.chance(needs.length > 0 ? 0.5 : 0.12) && { if: generateCondition(dice, { ...outer, tests }) }),
     ...(isMatrix && { strategy: generateStrategy(dice, owner, needs) }),
-    ...(dice.chance(0.2) && generateRetryPolicy(dice)),
+    ...(dice.chance(0.2) && generateRetryPolicy(dice, job.spec.batch ? "batch" : "job")),
     ...(dice.chance(0.12) && generateTolerance(dice, scope)),
     // A caller that shared a group with the jobs that it calls would wait for itself.
     ...(wants("concurrency", owner.grouping) && generateConcurrency(context, isCall ? `calls${owner.depth}` : "jobs")),

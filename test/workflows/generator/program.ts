@@ -14,6 +14,8 @@ export interface Program {
 }
 
 export interface ProgramOptions {
+  /** Whether the cluster saves workspaces, and lets a scenario replace its Pods. */
+  readonly replacesPods?: boolean;
   /** The name of the top-level Workflow, and the prefix of all other names. */
   readonly name: string;
   readonly runtimes: readonly string[];
@@ -57,6 +59,8 @@ export function generateProgram(dice: Dice, options: ProgramOptions): Program {
     ...(dice.chance(grouping > 0 ? 0.4 : 0.1) && { parallelism: dice.int(1, 2) }),
     ...(dice.chance(0.04) && { suspend: true }),
   };
+  if (dice.chance(0.5)) run.scheduledTime = "2026-03-01T00:30:00+01:00";
+  for (const workflow of Object.values(workflows)) if (dice.chance(0.1)) workflow.timeout = `${dice.int(1, 12)}250ms`;
   return { actions, workflows, run };
 }
 

@@ -11,11 +11,18 @@ export interface RetryTargets {
   readonly hasInputs: boolean;
 }
 
+const keptWork = {
+  items: { failedItems: true },
+  both: { failedItems: true, fromFailedStep: true },
+  steps: { fromFailedStep: true },
+  nothing: {},
+};
+
 /** Generates the options of a Retry. Most selectors match a job that failed. */
 export function generateRetry(dice: Dice, { all, failed, hasInputs }: RetryTargets): RetrySpec {
   const options = {
     ...(hasInputs && dice.chance(0.4) && { inputs: generateInputs(dice) }),
-    ...(dice.chance(0.3) && { failedItems: true }),
+    ...keptWork[dice.weighted({ items: 2, both: 1, steps: 3, nothing: 4 })],
   };
   if (all.length === 0 || dice.chance(failed.length > 0 ? 0.5 : 0.2)) return options;
   const id = dice.pick(failed.length > 0 && dice.chance(0.7) ? failed : all);

@@ -21,11 +21,20 @@ export function generateScenario(seed: number, options: ProgramOptions): Scenari
     attempts.push({ ...attempt, actions: actions.sort((a, b) => a.atMs - b.atMs) });
     const { phase, jobs = {} } = predict().outcomes.findLast((outcome) => outcome.jobs) ?? {};
     if (attempts.length === 3 || !dice.chance((phase === "Failed" ? 0.7 : 0.4) / attempts.length))
-      return { program, attempts };
+      return { program, attempts: options.replacesPods ? withPodReplacements(seed, attempts) : attempts };
     const all = Object.keys(jobs).sort();
     const failed = all.filter((id) => jobs[id]?.phase === "Failed");
     start = { retry: generateRetry(dice, { all, failed, hasInputs: program.run.workflowRef !== undefined }) };
   }
+}
+
+/** The workspace of a finished job is not saved, so Pods stay if a later Retry continues from a failed step. */
+function withPodReplacements(seed: number, attempts: readonly Attempt[]): Attempt[] {
+  const dice = new Dice(seed, "pods");
+  const first = attempts.findLastIndex(({ retry }) => retry?.fromFailedStep);
+  return attempts.map((attempt, index) =>
+    index >= first && dice.chance(0.3) ? { ...attempt, replacePodsAtMs: dice.int(100, 5000) } : attempt,
+  );
 }
 
 function generateActions(dice: Dice, durationMs: number): TimedAction[] {

@@ -1,3 +1,4 @@
+import type { JobSpec } from "#api/kinds/job.ts";
 import type { Dice } from "#test/simulation/dice.ts";
 
 /** Features that not every test environment can run. Long steps outlast the five minutes for cleanup. */
@@ -25,7 +26,10 @@ export interface Scope {
   readonly tests: readonly string[];
 }
 
-export const runScope: Scope = { values: ["run.attempt"], tests: ["run.attempt == 1"] };
+export const runScope: Scope = {
+  values: ["run.attempt", "(run.scheduled-date || 'manual')"],
+  tests: ["run.attempt == 1"],
+};
 
 export const mergeScopes = (...scopes: readonly Scope[]): Scope => ({
   values: scopes.flatMap(({ values }) => values),
@@ -61,9 +65,24 @@ export const generateEnv = (dice: Dice, level: string, scope: Scope) =>
 export const generateTimeout = (dice: Dice) =>
   dice.pick([{ timeout: "1500ms" }, { timeout: "2500ms" }, { timeout: "6500ms" }, { "timeout-minutes": 0.075 }]);
 
-export const generateRetryPolicy = (dice: Dice) => ({
-  retry: { attempts: dice.int(2, 3), ...(dice.chance(0.5) && { backoff: "2s" }) },
-});
+/** Generated scripts exit with 1 or 3. */
+export function generateRetryPolicy(dice: Dice, owner: "step" | "job" | "batch") {
+  const attempts = dice.int(2, 3);
+  const { reasons, exitCodes, ...delays } = dice.pick<Omit<NonNullable<JobSpec["retry"]>, "attempts">>([
+    { backoff: "2s" },
+    { backoff: "2s" },
+    { backoff: "2s", maxBackoff: "3s" },
+    { backoff: "2s", reasons: ["ExitNonZero"] },
+    { backoff: "2s", exitCodes: [1] },
+    {},
+    {},
+    {},
+    { reasons: ["Timeout"], exitCodes: [3] },
+    { reasons: [owner === "job" ? "PodLost" : "AttemptLost"] },
+  ]);
+  const selection = owner !== "batch" && { ...(reasons && { reasons }), ...(exitCodes && { exitCodes }) };
+  return { retry: { attempts, ...delays, ...selection } };
+}
 
 export const generateTolerance = (dice: Dice, scope: Scope) => ({
   "continue-on-error": dice.chance(0.7) || embed(dice.pick(scope.tests)),

@@ -81,7 +81,11 @@ function generateWork(context: GeneratorContext, owner: StepOwner, kind: "script
   };
   return kind === "action"
     ? { ...common, uses: context.addAction(), with: { ...generateInputs(dice), text: generateValue(dice, scope) } }
-    : { ...common, ...(dice.chance(0.2) && generateRetryPolicy(dice)), run: generateScript(context, owner, id) };
+    : {
+        ...common,
+        ...(dice.chance(0.2) && generateRetryPolicy(dice, "step")),
+        run: generateScript(context, owner, id),
+      };
 }
 
 /** Generates a script in the language of test/simulation/script.ts. Its output `saw` has its name and the values that it read. */

@@ -29,7 +29,7 @@ export interface Prediction {
 export function interpret({ program, attempts }: Scenario, dice: Dice, latencyMs: number): Prediction {
   const { jobs, workflowRef, inputs = {} } = program.run;
   const workflow = jobs ? { jobs } : required(program.workflows[required(workflowRef).name]);
-  let stored = newRunState(workflow, resolveInputs(declarationsOf(workflow), inputs));
+  let stored = newRunState(workflow, resolveInputs(declarationsOf(workflow), inputs), program.run.scheduledTime);
   const applied = new Set<string>();
   const outcomes: AttemptOutcome[] = [];
   let durationMs = 0;
@@ -44,7 +44,15 @@ export function interpret({ program, attempts }: Scenario, dice: Dice, latencyMs
     stored = next;
     const time = new Timeline(dice, latencyMs);
     const outcome = runAttempt(
-      { program, time, applied, answers: attempt.answers, groups: new Map(), executions: [] },
+      {
+        program,
+        time,
+        applied,
+        arePodsReplaced: time.after(attempt.replacePodsAtMs),
+        answers: attempt.answers,
+        groups: new Map(),
+        executions: [],
+      },
       stored,
       attempt,
     );
@@ -57,7 +65,7 @@ export function interpret({ program, attempts }: Scenario, dice: Dice, latencyMs
 
 function runAttempt(environment: Environment, stored: StoredRun, { actions = [] }: Attempt): AttemptOutcome {
   const { time, applied, executions } = environment;
-  const { timeout, suspend = false, parallelism = Infinity } = environment.program.run;
+  const { timeout = stored.workflow.timeout, suspend = false, parallelism = Infinity } = environment.program.run;
   let isSuspended = suspend && stored.attempt === 1;
   let shutdown: "Stopped" | "Terminated" | undefined;
   const hasTimedOut = time.after(toMs(timeout));

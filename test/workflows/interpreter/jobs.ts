@@ -12,6 +12,7 @@ import {
   needsOf,
   type RunState,
   required,
+  retryApplies,
   runContexts,
 } from "./state.ts";
 import { allOf, anyOf, backoffOf, type Task } from "./timeline.ts";
@@ -33,14 +34,17 @@ export function* runWorkflow(state: RunState): Task<JobResult> {
     if (jobs.has(id)) return;
     const lastAttempt = run.attempts.get(id);
     if (lastAttempt !== undefined) run.attempts.set(id, lastAttempt + 1);
-    jobs.set(id, hasTurn ? yield* runJob(run, id, job) : interrupted);
+    const result = hasTurn ? yield* runJob(run, id, job) : interrupted;
+    jobs.set(id, { ...run.continuedJobs.get(instanceKey(id)), ...result });
   }
   yield allOf(...Object.entries(workflow.jobs).map(([id, job]) => time.spawn(finish(id, job))));
   member.leave();
   const results = [...jobs.values()];
   const phase = run.isStopping() || results.some(isUnfinished) ? "Failed" : "Succeeded";
   const isFinal = member.isReplaced || results.some((job) => job.isFinal);
-  return { ...withOutputs(phase, declarationsOf(workflow).outputs, runContexts(run)), isFinal };
+  const failed = results.flatMap((job) => job.instances ?? job).filter((job) => conclusionOf(job) === "failure");
+  const causes = failed.length > 0 ? failed.flatMap((job) => job.causes ?? ("Other" as const)) : undefined;
+  return { causes, ...withOutputs(phase, declarationsOf(workflow).outputs, runContexts(run)), isFinal };
 }
 
 /** Returns the status functions for a job's `if`. */
@@ -111,7 +115,7 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
     if (failsFast && hasFailed) run.applied.add("matrix: fail-fast");
     hasFailed ||= conclusionOf(result) === "failure" && !result.isReplaced;
 
-    results[index] = { ...result, matrix };
+    results[index] = { ...run.continuedJobs.get(key), ...result, matrix };
   }
   yield allOf(...combinations.map((matrix, index) => run.time.spawn(finish(matrix, index))));
   const instances = results.map(required);
@@ -169,6 +173,10 @@ function* runAttempts(instance: Instance): Task<JobResult> {
     const result = yield* withSlot(instance, runAttempt(instance, attempt, runWorkflow));
     if (result.isInterrupted && failures > 0) return { phase: "Cancelled" };
     if (result.phase !== "Failed" || failures + 1 >= (job.retry?.attempts ?? 1) || isCancelled()) return result;
+    if (!retryApplies(job.retry, result.causes)) {
+      run.applied.add("job: retry does not select the failure");
+      return result;
+    }
     run.applied.add(result.isFinal ? "job: no retry after a decision" : "job: retry");
     if (result.isFinal) return result;
   }

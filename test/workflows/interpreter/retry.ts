@@ -3,6 +3,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { Program } from "../generator/program.ts";
 import type { RetrySpec } from "../generator/retry.ts";
 import { hasStatusFunction, holds, tryEvaluate } from "./expressions.ts";
+import { anyStepRan, stepsToKeep } from "./failed-step.ts";
 import { jobStatus } from "./jobs.ts";
 import { downloadsOf } from "./script.ts";
 import {
@@ -28,7 +29,11 @@ export function applyRetry(
 ): StoredRun | undefined {
   const { workflow } = old;
   const inputs = resolveInputs(declarationsOf(workflow), { ...old.inputs, ...retry.inputs });
-  const next = { ...newRunState(workflow, inputs), attempt: old.attempt + 1, attempts: old.attempts };
+  const next = {
+    ...newRunState(workflow, inputs, old.scheduledTime),
+    attempt: old.attempt + 1,
+    attempts: old.attempts,
+  };
   /** The old results, with the new inputs and attempt number. */
   const current = { ...next, jobs: old.jobs };
   const ids = Object.keys(workflow.jobs);
@@ -92,6 +97,30 @@ export function applyRetry(
         if (isSelected(id, instance, index)) continue;
         if (recomputed.includes(id) && usesChangedStrategy(current, id, index)) continue;
         next.keptInstances.set(instanceKey(id, instance.matrix), instance);
+      }
+    }
+  }
+  for (const id of retry.fromFailedStep ? ids.filter((each) => !next.jobs.has(each)) : []) {
+    if (!dependents.includes(id) && !isWanted(id)) continue;
+    const isStale =
+      changedInputs.length > 0 || dependents.includes(id) || (cleanup.includes(id) && "strategy" in specOf(id));
+    const isWhole = [...changed, ...dependents, ...gated, ...cleanup].includes(id);
+    const remaining =
+      recomputed.includes(id) &&
+      !isWhole &&
+      tryEvaluate(() => expandMatrix(specOf(id).strategy?.matrix, runContexts(current)));
+    for (const result of resultOf(id).instances ?? [resultOf(id)]) {
+      const key = instanceKey(id, result.matrix);
+      if (remaining && !remaining.some((matrix) => instanceKey(id, matrix) === key)) continue;
+      if (result.phase === "Succeeded" || next.keptInstances.has(key)) continue;
+      const { steps, isIntact } = stepsToKeep(program, specOf(id).steps ?? [], result);
+      const { workspace } = result;
+      if (workspace && isIntact && !isStale && specOf(id).isolation !== "Pod") {
+        if (anyStepRan(steps)) applied.add("Retry: keeps the steps before a failed step");
+        next.continuedJobs.set(key, { steps, workspace, artifacts: workspace.artifacts });
+      } else if (anyStepRan(steps) || result.hasCalled) {
+        applied.add("Retry: a job cannot continue");
+        return undefined;
       }
     }
   }

@@ -3,7 +3,7 @@ import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { readScript } from "#test/simulation/script.ts";
 import { describeExecution } from "../facts.ts";
 import { EvaluationError, render, tryEvaluate } from "./expressions.ts";
-import type { Result, RunState, StepScope } from "./state.ts";
+import { type Result, type RunState, retryApplies, type StepScope } from "./state.ts";
 import { anyOf, backoffOf, type Task, timeoutOf } from "./timeline.ts";
 
 /** Runs the attempts of a step with `run`. */
@@ -20,6 +20,7 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
   workspace.isPodStarting = false;
   for (let attempt = 1; ; attempt++) {
     yield time.latency();
+    yield* moveIfReplaced(scope);
     if (isCancelled()) return { phase: "Cancelled" };
     const { program, outputs, variables, artifacts } = readScript(text, env, { runUid: "", attempt });
     Object.assign(workspace.variables, variables);
@@ -31,14 +32,24 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
     if (isCancelled()) yield anyOf(hasExited, time.latency());
     const phase = hasExited() ? (program.exitCode ? "Failed" : "Succeeded") : isCancelled() ? "Cancelled" : "Failed";
     if (phase === "Failed" && !hasExited()) applied.add("step: times out");
+    const causes = [hasExited() ? (program.exitCode ?? 0) : "Timeout"] as const;
     yield time.latency();
-    if (phase !== "Failed" || attempt >= (step.retry?.attempts ?? 1)) {
+    if (phase !== "Failed" || attempt >= (step.retry?.attempts ?? 1) || !retryApplies(step.retry, causes)) {
       if (phase === "Succeeded") for (const name of artifacts) workspace.artifacts[name] = saw;
-      return { phase, outputs };
+      return { phase, outputs, causes };
     }
     applied.add("step: retry");
     yield anyOf(isCancelled, time.after(backoffOf(step.retry, attempt)));
   }
+}
+
+/** A job moves before a script starts. The move takes time, and changes nothing else. */
+function* moveIfReplaced({ run, workspace, isCancelled }: StepScope): Task {
+  if (workspace.hasNewPod || !run.arePodsReplaced()) return;
+  workspace.hasNewPod = true;
+  run.applied.add("job: moves to another Pod");
+  // The job may have started on the new Pod, or on a dedicated Pod.
+  yield anyOf(isCancelled, run.time.possibleLatency(15));
 }
 
 export const downloadsOf = ({ batch, steps = [] }: JobSpec) =>

@@ -15,17 +15,37 @@ export interface Result {
   readonly isTolerated?: boolean;
   /** Some of the work was rejected or replaced, so `retry` does not apply. */
   readonly isFinal?: boolean;
+  /** The exit code or reason of a failure. A called Workflow has one for each failed job. */
+  readonly causes?: readonly Cause[] | undefined;
+  /** The job or step was skipped by a Stop, a timeout or fail-fast, and not on purpose. */
+  readonly isInterrupted?: boolean;
+  /** The steps of a job or an Action. */
+  readonly steps?: Readonly<Record<string, Result>>;
+  /** The job or Action was stopped or timed out. */
+  readonly hasEndedEarly?: boolean;
+}
+
+type Cause = number | "Timeout" | "Other";
+
+/** Reports whether `reasons` and `exitCodes` allow a retry. */
+export function retryApplies(
+  { reasons, exitCodes }: Partial<JobSpec["retry"]> = {},
+  causes: readonly Cause[] = ["Other"],
+): boolean {
+  const listed: unknown[] = [...(reasons ?? []), ...(exitCodes ?? [])];
+  const isListed = (cause: Cause) =>
+    listed.includes(cause) || (typeof cause === "number" && listed.includes("ExitNonZero"));
+  return listed.length === 0 || causes.every(isListed);
 }
 
 /** The result of a job or a matrix instance. */
 export interface JobResult extends Result {
-  /** The job was skipped by a Stop, a timeout or fail-fast, and not on purpose. */
-  readonly isInterrupted?: boolean;
   /** The job's condition was true only because the run was stopping. */
   readonly ranForStop?: boolean;
   /** The execution that stored each artifact, by the artifact's name. */
   readonly artifacts?: Strings;
-  readonly steps?: Readonly<Record<string, Result>>;
+  readonly workspace?: Workspace;
+  readonly hasCalled?: boolean;
   readonly matrix?: Contexts;
   readonly instances?: readonly JobResult[];
   /** A newer member of its concurrency group replaced the job. */
@@ -35,6 +55,7 @@ export interface JobResult extends Result {
 
 /** What one attempt of a run shares with the runs that it calls. */
 export interface Environment {
+  readonly arePodsReplaced: Predicate;
   readonly program: Program;
   readonly time: Timeline;
   readonly answers: Attempt["answers"];
@@ -53,6 +74,7 @@ export interface Gate {
 /** One attempt of a WorkflowRun. */
 export interface RunState extends Environment {
   readonly workflow: WorkflowSpec;
+  readonly scheduledTime: string;
   readonly inputs: Contexts;
   readonly attempt: number;
   /** A Retry has changed an input of the top-level run. */
@@ -63,6 +85,8 @@ export interface RunState extends Environment {
   readonly keptInstances: ReadonlyMap<string, JobResult>;
   /** The instances whose Batch a Retry continues, by {@link instanceKey}. */
   readonly continuedBatches: Set<string>;
+  /** What the jobs and instances that continue from their failed step have kept, by {@link instanceKey}. */
+  readonly continuedJobs: Map<string, KeptWork>;
   /** The highest attempt number of each job and its instances. A Retry continues from there. */
   readonly attempts: Map<string, number>;
   readonly waitingGates: Set<Gate>;
@@ -87,7 +111,11 @@ export interface Workspace {
   readonly variables: Strings;
   readonly artifacts: Strings;
   isPodStarting: boolean;
+  /** Whether the job is on a Pod that has replaced the original Pods. */
+  hasNewPod?: boolean;
 }
+
+export type KeptWork = Required<Pick<JobResult, "steps" | "workspace" | "artifacts">>;
 
 /** What a step inherits from its job or Action. */
 export interface StepScope {
@@ -132,9 +160,14 @@ export function resultsContext(results: Iterable<readonly [string, JobResult]>):
   return Object.fromEntries(entries);
 }
 
-export function runContexts({ inputs, attempt, jobs }: Pick<RunState, "inputs" | "attempt" | "jobs">): Contexts {
+export function runContexts({
+  inputs,
+  attempt,
+  jobs,
+  scheduledTime,
+}: Pick<RunState, "scheduledTime" | "inputs" | "attempt" | "jobs">): Contexts {
   const needs = resultsContext(jobs);
-  return { inputs, run: { attempt }, needs, jobs: needs };
+  return { inputs, run: { attempt, "scheduled-date": scheduledTime.split("T")[0] }, needs, jobs: needs };
 }
 
 /** Reports whether a result keeps the run from succeeding. */
@@ -153,7 +186,8 @@ export function required<T>(value: T | undefined): T {
 }
 
 /** Returns the state of a run before its first attempt. */
-export const newRunState = (workflow: WorkflowSpec, inputs: Contexts) => ({
+export const newRunState = (workflow: WorkflowSpec, inputs: Contexts, scheduledTime = "") => ({
+  scheduledTime,
   workflow,
   inputs,
   attempt: 1,
@@ -161,6 +195,7 @@ export const newRunState = (workflow: WorkflowSpec, inputs: Contexts) => ({
   jobs: new Map<string, JobResult>(),
   keptInstances: new Map<string, JobResult>(),
   continuedBatches: new Set<string>(),
+  continuedJobs: new Map<string, KeptWork>(),
   attempts: new Map<string, number>(),
   waitingGates: new Set<Gate>(),
   slots: { free: Infinity },

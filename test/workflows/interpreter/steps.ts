@@ -1,6 +1,6 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import { cleanupLimit } from "./cleanup.ts";
-import { type Contexts, holds, render, renderAll, type Status, tryEvaluate } from "./expressions.ts";
+import { type Contexts, hasStatusFunction, holds, render, renderAll, type Status, tryEvaluate } from "./expressions.ts";
 import { runGate } from "./gate.ts";
 import { findDownloads, runScript } from "./script.ts";
 import {
@@ -26,10 +26,10 @@ export interface StepsResult extends StepResult {
   readonly contexts: Contexts;
 }
 
-/** Runs the steps of a job or an Action in order. */
-export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<StepsResult> {
+/** Runs the steps of a job or an Action in order, except for the steps that a Retry has kept. */
+export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Result["steps"] = {}): Task<StepsResult> {
   const { run } = scope;
-  const steps: Record<string, Result> = {};
+  const steps: Record<string, Result> = { ...kept };
   // The first cause for ending early determines the result.
   let ending: Phase | undefined;
   let ignoresStop = false;
@@ -53,7 +53,17 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
   });
   const summarize = (): StepsResult => {
     const isFinal = Object.values(steps).some((step) => step.isFinal);
-    return { contexts: contexts(), phase: ending ?? (hasFailed() ? "Failed" : "Succeeded"), steps, isFinal };
+    const first = Object.values(steps).find((step) => ["failure", "cancelled"].includes(conclusionOf(step)));
+    const causes: Result["causes"] =
+      first?.phase === "Failed" ? first.causes : [ending === "Failed" ? "Timeout" : "Other"];
+    return {
+      causes,
+      hasEndedEarly: ending !== undefined,
+      contexts: contexts(),
+      phase: ending ?? (hasFailed() ? "Failed" : "Succeeded"),
+      steps,
+      isFinal,
+    };
   };
   const skipIfExcluded = (step: StepSpec) => {
     const isExcluded = !holds(step.if, contexts(), status());
@@ -61,6 +71,8 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
     return isExcluded;
   };
   for (const [index, step] of specs.entries()) {
+    const earlier = kept[required(step.id)];
+    if (earlier && !earlier.isInterrupted) continue;
     // If a suspension holds only steps that will be skipped, a Stop has nothing to cancel, but the timeout keeps counting.
     if (!canStartWork(run)() && !scope.isCancelled() && specs.slice(index).every(skipIfExcluded)) {
       const [hadTimedOut, finished] = [isEnding(), summarize()];
@@ -73,7 +85,8 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
     const isSkipped = () => !isWanted() || (isEnding() && !canCleanUp());
     yield canStartWork(run);
     if (isSkipped()) {
-      steps[id] = { phase: "Skipped" };
+      const isInterrupted = isEnding() && (isAborted() || !canCleanUp() || !hasStatusFunction(step.if));
+      steps[id] = { ...earlier, phase: "Skipped", isInterrupted };
       continue;
     }
     if (!status().success) run.applied.add(isEnding() ? "step: cleans up" : "step: runs after a failure");
@@ -82,7 +95,11 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
     const wasEnding = isEnding();
     const result: StepResult = step.suspend
       ? yield* runGate(run, id, step.suspend, isEnding)
-      : yield* runStep({ ...scope, contexts: contexts(), jobStatus, isCancelled, hasTimedOut, isAborted }, step);
+      : yield* runStep(
+          { ...scope, contexts: contexts(), jobStatus, isCancelled, hasTimedOut, isAborted },
+          step,
+          earlier?.steps,
+        );
 
     steps[id] = { ...result, isTolerated: render(step["continue-on-error"], contexts()) === "true" };
     if (result.phase === "Failed" && steps[id].isTolerated) run.applied.add("step: continue-on-error");
@@ -97,7 +114,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[]): Task<St
   return summarize();
 }
 
-function* runStep(outer: StepScope, step: StepSpec): Task<StepResult> {
+function* runStep(outer: StepScope, step: StepSpec, kept: Result["steps"]): Task<StepResult> {
   const scope = tryEvaluate(() => ({
     ...outer,
     env: { ...outer.env, ...renderAll(step.env, outer.contexts) },
@@ -105,10 +122,10 @@ function* runStep(outer: StepScope, step: StepSpec): Task<StepResult> {
     downloads: step.artifacts ? findDownloads(outer.run, step.artifacts) : outer.downloads,
   }));
   if (scope === undefined) return { phase: "Failed" };
-  return yield* step.uses === undefined ? runScript(scope, step) : runAction(scope, step);
+  return yield* step.uses === undefined ? runScript(scope, step) : runAction(scope, step, kept);
 }
 
-function* runAction(scope: StepScope, step: StepSpec): Task<StepResult> {
+function* runAction(scope: StepScope, step: StepSpec, kept: Result["steps"]): Task<StepResult> {
   const { run } = scope;
   const action = required(run.program.actions[required(step.uses)]);
   const given = tryEvaluate(() => renderAll(step.with, scope.contexts));
@@ -121,8 +138,8 @@ function* runAction(scope: StepScope, step: StepSpec): Task<StepResult> {
     wasCancelled ||= !timeout() && scope.isCancelled();
     return timeout() || scope.hasTimedOut();
   };
-  const result = yield* runSteps({ ...scope, contexts, env, hasTimedOut }, action.steps);
+  const result = yield* runSteps({ ...scope, contexts, env, hasTimedOut }, action.steps, kept);
   run.applied.add(timeout() ? "Action: times out" : "Action: runs");
   const { phase, wasHeld } = result;
-  return { ...withOutputs(wasCancelled && !wasHeld ? "Cancelled" : phase, action.outputs, result.contexts), wasHeld };
+  return { ...result, ...withOutputs(wasCancelled && !wasHeld ? "Cancelled" : phase, action.outputs, result.contexts) };
 }

@@ -41,6 +41,11 @@ export class Timeline {
     return this.after(this.drawLatency(requests));
   }
 
+  /** Like {@link latency}, for requests that are not always needed. */
+  possibleLatency(requests: number): Predicate {
+    return this.latency(this.#dice.chance(0.5) ? requests : 0);
+  }
+
   /** Chooses the items that have finished when their work is interrupted. */
   drawFinished<T>(items: readonly T[]): T[] {
     return items.filter(() => this.#dice.chance(0.3));
@@ -102,5 +107,7 @@ export function timeoutOf(spec: {
 }
 
 /** Returns the delay after the given number of failed attempts. */
-export const backoffOf = (retry: { readonly backoff?: string } | undefined, failures: number): number =>
-  Math.min(60_000, (toMs(retry?.backoff) ?? 1000) * 2 ** (failures - 1));
+export const backoffOf = (
+  retry: { readonly backoff?: string; readonly maxBackoff?: string } | undefined,
+  failures: number,
+): number => Math.min(toMs(retry?.maxBackoff) ?? 60_000, (toMs(retry?.backoff) ?? 1000) * 2 ** (failures - 1));

@@ -5,7 +5,7 @@ import { type Contexts, renderAll, type Strings, tryEvaluate } from "./expressio
 import { downloadsOf, findDownloads } from "./script.ts";
 import { canStartWork, type JobResult, newRunState, type RunState, required } from "./state.ts";
 import { runSteps } from "./steps.ts";
-import { anyOf, never, type Predicate, type Task, timeoutOf } from "./timeline.ts";
+import { anyOf, type Predicate, type Task, timeoutOf } from "./timeline.ts";
 import { declarationsOf, resolveInputs, withOutputs } from "./values.ts";
 
 /** A job, or one instance of a matrix. */
@@ -33,18 +33,21 @@ type RunWorkflow = (run: RunState) => Task<JobResult>;
 
 export function* runAttempt(instance: Instance, attempt: number, runWorkflow: RunWorkflow): Task<JobResult> {
   const { run, job, contexts, isCancelled } = instance;
-  if (job.uses !== undefined) return yield* runCall(instance, job.uses, runWorkflow);
+  if (job.uses !== undefined) return { ...(yield* runCall(instance, job.uses, runWorkflow)), hasCalled: true };
   const env = renderAll({ ...run.workflow.env, ...job.env }, contexts);
   if (job.batch) return yield* runBatch(instance, job.batch, env);
-  const workspace = { variables: {}, artifacts: {}, isPodStarting: job.isolation === "Pod" };
+  const kept = run.continuedJobs.get(instance.key);
+  run.continuedJobs.delete(instance.key);
+  const workspace = kept?.workspace ?? { variables: {}, artifacts: {}, isPodStarting: job.isolation === "Pod" };
   const hasTimedOut = run.time.timeout(timeoutOf(job));
   const scope = { run, workspace, attempt, contexts, env, stepEnv: [], downloads: [], isCancelled, hasTimedOut };
-  const result = yield* runSteps({ ...scope, isAborted: run.isTerminated }, job.steps ?? []);
+  const result = yield* runSteps({ ...scope, isAborted: run.isTerminated }, job.steps ?? [], kept?.steps);
   if (hasTimedOut()) run.applied.add("job: times out");
   if (job.isolation === "Pod") run.applied.add("job: is isolated");
   return {
     ...result,
     ...withOutputs(result.phase, job.outputs, result.contexts),
+    workspace,
     artifacts: workspace.artifacts,
   };
 }
@@ -61,14 +64,17 @@ function* runCall(
     yield isCancelled;
     yield run.time.latency();
   }
+  const timeoutMs = timeoutOf(workflow);
+  const hasTimedOut = run.time.after(timeoutMs && timeoutMs + run.time.drawLatency(1));
   const result = yield* runWorkflow({
     ...run,
-    ...newRunState(workflow, resolveInputs(declarationsOf(workflow), given)),
+    ...newRunState(workflow, resolveInputs(declarationsOf(workflow), given), run.scheduledTime),
     isSuspended: () => !canStartWork(run)(),
-    isStopping: run.time.spawn(propagateStop()),
-    hasTimedOut: never,
+    isStopping: anyOf(hasTimedOut, run.time.spawn(propagateStop())),
+    hasTimedOut,
     hasChangedInputs: run.hasChangedInputs,
   });
+  if (hasTimedOut()) run.applied.add("job: its called Workflow times out");
   yield run.time.latency();
   return isCancelled() ? { ...result, phase: "Cancelled" } : result;
 }

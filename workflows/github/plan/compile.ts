@@ -17,9 +17,10 @@ import { hasForm } from "../../plain/model.ts";
 import { plainTriggers } from "../../plain/triggers.ts";
 import type { Compiled, ConcurrencyPlan, JobPlan, StepPlan, Where, WorkflowPlan } from "../../plan.ts";
 import type { Scalar } from "../../runner-protocol.ts";
-import { scheduleErrors } from "../../schedule.ts";
+import { scheduleErrors } from "../../scheduled-run.ts";
 import { checkUsedName } from "../../used-name.ts";
 import { type Uses, useErrors } from "../../uses.ts";
+import { compileWebhook } from "../../webhook-trigger.ts";
 import { expressionsIn, GithubExpressionError } from "../expression.ts";
 import { repositoryId } from "../repository.ts";
 import { withDialect } from "./dialect.ts";
@@ -51,6 +52,7 @@ export function* compileGithub(
   const ids = graph.order.map((id) => [id, under(jobsPath, id)] as const);
   errors.push(...graphErrors, ...inputErrors, ...checkIdentifiers("job", ids));
   errors.push(...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(path, "on", "schedule", at))));
+  if (on.webhook) compileWebhook(on.webhook, inputs, path, errors);
   const plans = new Map<string, JobPlan>();
   for (const [id, at] of ids) {
     const job = spec.jobs[id] ?? {};

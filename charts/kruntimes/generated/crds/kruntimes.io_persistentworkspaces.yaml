@@ -82,6 +82,10 @@ spec:
                   message: pod cannot be changed; create a new object instead
                   fieldPath: .pod
                   reason: FieldValueForbidden
+                - rule: "has(self.restoreFrom) ? has(oldSelf.restoreFrom) && self.restoreFrom == oldSelf.restoreFrom : !has(oldSelf.restoreFrom)"
+                  message: restoreFrom cannot be changed; create a new object instead
+                  fieldPath: .restoreFrom
+                  reason: FieldValueForbidden
                 - rule: "!has(self.pod) || self.mode == 'DedicatedPod'"
                   message: pod requires the mode DedicatedPod
                   fieldPath: .pod
@@ -185,6 +189,27 @@ spec:
                             type: integer
                             minimum: 0
                             maximum: 60
+                save:
+                  description: If true, the workspace is saved when its running Runs have finished. New Runs wait, and the workspace no longer keeps its Pod. Requires the `use` permission, and `saveWorkspaces` in the Runtime.
+                  type: boolean
+                restoreFrom:
+                  description: Fills the workspace with the files of a saved workspace, for which you need the `use` permission.
+                  type: object
+                  required:
+                    - name
+                    - archive
+                  properties:
+                    name:
+                      description: Name of the saved workspace. It must have the same Runtime.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    archive:
+                      description: The value of `status.save.archive` in the saved workspace.
+                      type: string
+                      pattern: ^[-.A-Za-z0-9]{1,128}@sha256:[0-9a-f]{64}$
+                      maxLength: 200
                 ttlSecondsAfterUnused:
                   description: Number of seconds for which the workspace can be unused before it is deleted. If not set, it is never deleted automatically.
                   type: integer
@@ -263,6 +288,50 @@ spec:
                   description: Number of unfinished Runs that refer to the workspace.
                   type: integer
                   minimum: 0
+                save:
+                  description: Progress of saving the workspace to the artifact store. It is removed if the workspace stays on its Pod.
+                  type: object
+                  required:
+                    - reason
+                    - time
+                  properties:
+                    reason:
+                      description: Why the workspace is saved. `Requested` stands for `spec.save`, which is also set after a long wait at a gate. `Rollout` includes scale-downs.
+                      type: string
+                      enum:
+                        - Requested
+                        - NodeDrain
+                        - Rollout
+                        - PodDeletion
+                    request:
+                      description: ID of the save. While it is set, no Run starts in the workspace.
+                      type: string
+                      maxLength: 96
+                    time:
+                      description: Time at which the save was requested, succeeded or failed.
+                      type: string
+                      format: date-time
+                    archive:
+                      description: Identifies the saved files. Set when the save has succeeded.
+                      type: string
+                      pattern: ^[-.A-Za-z0-9]{1,128}@sha256:[0-9a-f]{64}$
+                      maxLength: 200
+                    image:
+                      description: Image of the workspace's Pod.
+                      type: string
+                      maxLength: 2048
+                    error:
+                      description: Why the latest attempt to save failed.
+                      type: string
+                      maxLength: 1024
+                    failures:
+                      description: Number of failed attempts to save.
+                      type: integer
+                      minimum: 1
+                restoreTime:
+                  description: Time at which the files of `spec.restoreFrom` were restored. Runs wait until then.
+                  type: string
+                  format: date-time
                 history:
                   description: Phase transitions, oldest first. The latest transitions are not listed if other fields, such as timestamps, already show them. Run `krt explain` to see the complete timeline.
                   type: array

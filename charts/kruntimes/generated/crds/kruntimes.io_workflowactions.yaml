@@ -180,6 +180,9 @@ spec:
                     failedItems:
                       description: If true, a job with `batch` runs only its failed and unfinished items, and keeps the other results. A job still runs all items if a job that it needs runs again, if it uses a changed input, or if its Batch was deleted or cancelled directly.
                       type: boolean
+                    fromFailedStep:
+                      description: If true, a failed or stopped job keeps its workspace and its finished steps, and continues with the first step that did not succeed. The Retry fails if such a job would have to repeat a finished step.
+                      type: boolean
                     inputs:
                       description: New values for inputs, by name. They apply to this attempt and to later attempts.
                       type: object

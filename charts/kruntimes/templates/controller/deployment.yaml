@@ -12,6 +12,12 @@
 {{- with (.Values.tracing).endpoint }}
 {{- $args = append $args (printf "--tracing-endpoint=%s" .) }}
 {{- end }}
+{{- with (.Values.retention).maxAge }}
+{{- $args = append $args (printf "--retention-max-age=%s" .) }}
+{{- end }}
+{{- with (.Values.retention).maxObjects | int }}
+{{- $args = append $args (printf "--retention-max-objects=%d" .) }}
+{{- end }}
 {{- if (.Values.archive).secretName }}
 {{- if not .Values.runExtensionAPI.enabled }}
 {{- fail "archive.secretName requires runExtensionAPI.enabled=true, because clients and agents read the archive through that API" }}

@@ -39,7 +39,7 @@ rules:
   - apiGroups: [kruntimes.io]
     resources: [runs/status]
     verbs: [update]
-  # patch removes the cleanup finalizer. act-as-agent grants no access; the policies use it to recognize an agent.
+  # patch removes the cleanup finalizer, and reports saves and restores. act-as-agent grants no access; the policies use it to recognize an agent.
   - apiGroups: [kruntimes.io]
     resources: [persistentworkspaces]
     verbs: [patch, act-as-agent]

@@ -35,6 +35,22 @@ export const actions: readonly BlockTest[] = [
   },
   {
     page: "docs/concepts/workflow-actions.md",
+    contains: "--from-failed-step",
+    script: (block) => {
+      const host = job(
+        { name: "reboot", run: "mkdir once" },
+        { name: "check", run: `echo unhealthy > check.log; test ${expression("run.attempt")} = 2` },
+      );
+      return `
+        ${apply(workflowRun("patch-x7k2p", { host }))}
+        kubectl wait workflowrun/patch-x7k2p --for=jsonpath='{.status.phase}'=Failed --timeout=60s
+        ${block}
+        kubectl wait workflowrun/patch-x7k2p --for=jsonpath='{.status.phase}'=Succeeded --timeout=60s`;
+    },
+    output: "...continues from host/check...",
+  },
+  {
+    page: "docs/concepts/workflow-actions.md",
     contains: "--set regions=",
     script: (block) => {
       const deploy = {

@@ -17,6 +17,12 @@ ${save(".github/workflows/ci.yml", stringify(githubWorkflow))}git init -q; git a
 
 export const workflows: readonly BlockTest[] = [
   {
+    page: "docs/concepts/webhooks.md",
+    contains: "X-Hub-Signature-256",
+    script: (block) => `sed -n '/^apiVersion/,/Welcome/p' docs/concepts/webhooks.md > greet.yaml\n${block}`,
+    output: '{"result":"Started","workflowRun":"greet-..."}',
+  },
+  {
     page: "docs/concepts/workflows.md",
     contains: "krt workflow run release",
     script: (block) => `awk '/^\`\`\`/ { n++; next } n == 1' docs/concepts/workflows.md | kubectl apply -f -\n${block}`,

@@ -3,15 +3,17 @@
  * workspace volume can exceed alone. Python's multiprocessing, tsx and browsers all create sockets in `TMPDIR`.
  */
 import { spawn } from "node:child_process";
-import { existsSync, lstatSync, mkdirSync, mkdtempSync, readlinkSync, symlinkSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync, mkdtempSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
+import { helperVariable } from "#api/environment.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import type { JobDirectories } from "../built-in.ts";
 import type { Environment } from "../secrets.ts";
 
 /** Deletes the directory when the executor stops the job's background processes, or when the job's files have been deleted. */
 const cleaner = `trap 'trap "" TERM; rm -rf "$0"' EXIT; trap exit TERM; while [ -d "$1" ]; do sleep 2 & wait; done`;
 
-/** The directory contains `tmp`, and a link named `home`. If `/tmp` is read-only, the job continues without it. */
-export function createShortDirectory({ job, home }: JobDirectories, env: Environment): void {
+/** The directory contains the links `tmp` and `home`, so its files move with the job. If `/tmp` is read-only, the job continues without it. */
+export function createShortDirectory({ job, home }: Pick<JobDirectories, "job" | "home">, env: Environment): void {
   if (lstatSync(`${job}/short`, { throwIfNoEntry: false }) !== undefined) return;
   let directory: string;
   try {
@@ -19,10 +21,34 @@ export function createShortDirectory({ job, home }: JobDirectories, env: Environ
   } catch {
     return;
   }
-  spawn("/bin/sh", ["-c", cleaner, directory, job], { cwd: "/", env, stdio: "ignore" }).unref();
-  mkdirSync(`${directory}/tmp`);
-  symlinkSync(home, `${directory}/home`);
+  fill(directory, { job, home }, env);
   symlinkSync(directory, `${job}/short`);
+}
+
+/** Creates the directory again after the job has moved to another Pod. Earlier steps may have recorded its path. */
+export function restoreShortDirectory({ job, home }: JobDirectories, env: Environment): void {
+  const directory = tryOrUndefined(() => readlinkSync(`${job}/short`));
+  if (directory === undefined || tryOrUndefined(() => readlinkSync(`${directory}/home`)) === home) return;
+  try {
+    mkdirSync(directory, { mode: 0o700 });
+  } catch {
+    // The Pods of a local cluster share `/tmp`, so the previous Pod may still have the directory.
+    rmSync(`${job}/short`);
+    createShortDirectory({ job, home }, env);
+    return;
+  }
+  fill(directory, { job, home }, env);
+}
+
+function fill(directory: string, { job, home }: Pick<JobDirectories, "job" | "home">, env: Environment): void {
+  spawn("/bin/sh", ["-c", cleaner, directory, job], {
+    cwd: "/",
+    env: { ...env, [helperVariable]: "1" },
+    stdio: "ignore",
+  }).unref();
+  mkdirSync(`${job}/tmp`, { recursive: true });
+  symlinkSync(`${job}/tmp`, `${directory}/tmp`);
+  symlinkSync(home, `${directory}/home`);
 }
 
 export function shortDirectory({ job }: JobDirectories): string | undefined {

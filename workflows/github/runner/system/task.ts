@@ -12,7 +12,7 @@ import { finishArtifacts, prepareArtifacts } from "./artifacts.ts";
 import { createHomes } from "./homes.ts";
 import { Job, type Output } from "./job.ts";
 import type { Stage } from "./run-action.ts";
-import { createShortDirectory } from "./short-directory.ts";
+import { createShortDirectory, restoreShortDirectory } from "./short-directory.ts";
 import { compositeLimits, reportFailure, resumeStep, runStep, type StepContext, type StepEnd } from "./steps.ts";
 import { createPython } from "./toolchains.ts";
 
@@ -39,6 +39,7 @@ export async function runTask(
   const { locks } = job.state;
   const activity = locks && (await (await import("./service-locks.ts")).markActive(locks));
   try {
+    restoreShortDirectory(job.directories, job.inherited);
     prepareArtifacts(job);
     await cleanUpInterrupted(job, signal);
     end = { outputs: await commitOutputs(job, signal), ...(await perform(job, request.task, signal)) };

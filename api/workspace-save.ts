@@ -1,0 +1,48 @@
+/**
+ * The protocol for saving and restoring a workspace. The controller requests a transfer in the status, which holds new Runs. The agent
+ * performs the transfer and reports the result in an annotation. The controller then records that result in the status.
+ */
+import { tryOrUndefined } from "#util/fallback.ts";
+import type { PersistentWorkspace, PersistentWorkspaceStatus } from "./kinds/persistent-workspace.ts";
+import { annotations } from "./labels.ts";
+import { archivePattern } from "./workspace-archive.ts";
+
+/** A report without `error` is a success. */
+export interface TransferReport {
+  readonly request: string;
+  readonly archive?: string;
+  readonly error?: string;
+}
+
+/** Returns the ID of the save that the agent has yet to finish. */
+export const pendingSave = ({ save }: Pick<PersistentWorkspaceStatus, "save"> = {}): string | undefined =>
+  save?.archive === undefined ? save?.request : undefined;
+
+/** Returns the ID of the restore that the agent has yet to finish. */
+export const pendingRestore = ({ metadata, spec, status }: PersistentWorkspace): string | undefined =>
+  spec.restoreFrom !== undefined && status?.restoreTime === undefined ? `${metadata.uid}-restore` : undefined;
+
+/** Whether no Run may start, because the files are not complete yet or must stay equal to their archive. */
+export const holdsRuns = (workspace: PersistentWorkspace): boolean =>
+  workspace.status?.save?.request !== undefined || pendingRestore(workspace) !== undefined;
+
+/** Returns the archive that has the workspace's latest files. A workspace that was lost during its restore never changed them. */
+export function savedArchive(workspace: PersistentWorkspace): string | undefined {
+  const { spec, status } = workspace;
+  const isUnchanged = status?.phase === "Lost" && pendingRestore(workspace) !== undefined;
+  return isUnchanged ? spec.restoreFrom?.archive : status?.save?.archive;
+}
+
+/** Returns the agent's report on a request. Users can write annotations too, so an archive of another workspace is ignored. */
+export function reportOn({ metadata }: PersistentWorkspace, request: string | undefined): TransferReport | undefined {
+  if (request === undefined) return undefined;
+  const report: Record<string, unknown> | undefined = tryOrUndefined(() =>
+    JSON.parse(metadata.annotations?.[annotations.transferReport] ?? ""),
+  );
+  if (report?.request !== request) return undefined;
+  const { archive, error } = report;
+  if (typeof error === "string") return { request, error };
+  if (archive === undefined) return { request };
+  const isOwn = typeof archive === "string" && archivePattern.test(archive) && archive.startsWith(`${request}.`);
+  return isOwn ? { request, archive } : undefined;
+}

@@ -1,0 +1,4 @@
+# The values that scripts/install.sh uses for a first installation.
+retention:
+  maxAge: 720h
+  maxObjects: 20000

@@ -1,0 +1,65 @@
+/** `krt workflow exec` creates an ordinary Run in a job's workspace, so admission checks the user's `use` permission. */
+import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { workflowSecrets } from "#api/labels.ts";
+import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import { createRun } from "#sdk/runs/runs.ts";
+import { formatDuration } from "#util/duration.ts";
+import { isChildOf } from "#workflows/child-meta.ts";
+import { childWorkspaceName, whyNotReusable } from "#workflows/child-workspace.ts";
+import { listOf } from "#workflows/field-error.ts";
+import { CliError } from "../errors.ts";
+import { exitCodes } from "../exit-codes.ts";
+import type { ClusterContext } from "./context.ts";
+import { followRun } from "./follow-run.ts";
+import { bareName } from "./object-name.ts";
+
+/** Returns the exit code of the command. */
+export async function execInJob(
+  runName: string,
+  args: string[],
+  { job, timeout }: { readonly job?: string; readonly timeout?: number },
+  cluster: ClusterContext,
+): ReturnType<typeof followRun> {
+  const { client, namespace } = cluster;
+  const owner = await client.of(workflowRuns).get({ name: bareName(workflowRuns, runName), namespace });
+  const [id, { phase, steps, workflowRunName, attempt = 1, collision = 0, opened }] = selectJob(owner, job);
+  const unavailable = (why: string | undefined, advice: string) =>
+    new CliError(`cannot run a command in job "${id}", because ${why}`, { advice, exitCode: exitCodes.refused });
+  if (workflowRunName !== undefined)
+    throw unavailable("it calls a Workflow", `Use the name of its child run, ${workflowRunName}.`);
+  if (!hasEnded(phase)) throw unavailable("it has not finished", "Wait for the job, or stop the run.");
+  if (steps === undefined) throw unavailable("it has run no steps", "Select another job with --job.");
+
+  const name = childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
+  const found = await orNothing(client.of(persistentWorkspaces).get({ name, namespace }));
+  const why = whyNotReusable(found && isChildOf(found, owner) ? found : undefined);
+  if (found === undefined || why !== undefined)
+    throw unavailable(
+      why,
+      "By default, a job's files are kept for up to an hour, unless the job is isolated. To keep files longer, store them as artifacts.",
+    );
+  const spec = {
+    runtime: found.spec.runtime,
+    workspace: { name },
+    mode: { task: { args, shared: { maskedSecret: workflowSecrets } } },
+    ...(timeout !== undefined && { timeout: formatDuration(timeout) }),
+  };
+  return followRun(await createRun({ metadata: { generateName: "exec-" }, spec }, cluster), cluster);
+}
+
+function selectJob({ metadata, status }: WorkflowRun, wanted: string | undefined): [string, JobStatus] {
+  const jobs = Object.entries(status?.jobs ?? {}).filter(([, { instances }]) => instances === undefined);
+  const matching = jobs.filter(
+    ([id, { phase }]) => id === wanted || (phase === "Failed" && (wanted === undefined || id.startsWith(`${wanted}.`))),
+  );
+  if (matching[0] !== undefined && matching.length === 1) return matching[0];
+  const problem =
+    matching.length > 0 ? "several failed jobs" : `no failed job${wanted === undefined ? "" : ` "${wanted}"`}`;
+  const ids = (matching.length > 0 ? matching : jobs).map(([id]) => id);
+  throw new CliError(`WorkflowRun ${metadata.name} has ${problem}`, {
+    advice:
+      ids.length > 0 ? `Use --job to select one of these jobs: ${listOf(ids)}.` : "The run has not started any job.",
+  });
+}

@@ -1,0 +1,127 @@
+import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
+import type { PersistentWorkspace, WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { describeStore } from "#api/store-location.ts";
+import { isDedicated } from "#api/workspace-pod.ts";
+import { pendingRestore, pendingSave, reportOn } from "#api/workspace-save.ts";
+import { cordonTimeOf, hasEnded, isDeleting, isDraining, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
+import type { Pod, PodTemplateSpec } from "#kube/builtin.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
+import type { Observers } from "#machines/lib/observe.ts";
+import type { persistentWorkspaceMachine } from "#machines/persistent-workspace/machine.ts";
+import type { WorkspaceFields } from "#machines/persistent-workspace/status.ts";
+import { storeOfPod } from "#stores/descriptors.ts";
+import { exponentialDelay } from "#util/backoff.ts";
+import { parseTime } from "#util/time.ts";
+import { isOfFinishedJob, isOfJob } from "./jobs.ts";
+
+export interface SaveState {
+  readonly workspace: PersistentWorkspace;
+  /** Returns the Pod that currently has the given name. */
+  podNamed(name: string): Pod | undefined;
+  /** The number of unfinished Runs that refer to the workspace. */
+  readonly activeRuns: number;
+  /** Set if the Runtime has `saveWorkspaces`. */
+  readonly saving?: SaveSupport | undefined;
+}
+
+/** Whether the bound Pod can save workspaces. */
+interface SaveSupport {
+  readonly problem?: string;
+  readonly image?: string | undefined;
+}
+
+/** @param template the template of the bound Pod. If its ReplicaSet has been removed, the agent reports any problem. */
+export function saveSupportOf(
+  runtime: RuntimeSpec,
+  pod: Pod | undefined,
+  template: PodTemplateSpec | undefined,
+): SaveSupport {
+  if (pod !== undefined && agentVersionOf(pod) < agentVersions.savedWorkspaces)
+    return { problem: "the Pod belongs to an earlier release of kruntimes, which cannot save workspaces" };
+  if (template !== undefined && describeStore(storeOfPod(template)) !== describeStore(runtime.artifactStore))
+    return { problem: "the Pod does not have the Runtime's current artifact store" };
+  return { image: template?.spec.containers[0]?.image };
+}
+
+type Context = SaveState & ReconcileTime;
+
+const [firstBackoffMs, maxBackoffMs] = [15_000, 600_000];
+
+export const saveObservers: Observers<typeof persistentWorkspaceMachine, Context> = {
+  RESTORED(context, status) {
+    const report = restoreReport(context, status);
+    // If the Pod is leaving, the archive remains the better copy.
+    const pod = report && livingPod(context, status);
+    return pod && !isDeleting(pod) && report?.error === undefined ? { now: context.now } : undefined;
+  },
+  RESTORE_FAILED(context, status) {
+    const message = restoreReport(context, status)?.error;
+    return message === undefined ? undefined : { message, now: context.now };
+  },
+  SAVED({ workspace, now }, status) {
+    const archive = reportOn(workspace, pendingSave(status))?.archive;
+    return archive === undefined ? undefined : { archive, now };
+  },
+  SAVE_FAILED(context, status) {
+    const { workspace, now } = context;
+    if (pendingSave(status) === undefined) return undefined;
+    const message = reportOn(workspace, pendingSave(status))?.error;
+    if (message !== undefined) return { message, now };
+    return livingPod(context, status) ? undefined : { message: "the Pod ended before the save had finished", now };
+  },
+  SAVE_NEEDED(context, status) {
+    const { workspace, activeRuns, saving, now, hasPassed } = context;
+    const reason = saveReason(context, status);
+    if (reason === undefined || problemOf(context) !== undefined) return undefined;
+    const { time, failures = 0 } = status.save ?? {};
+    const isBackingOff =
+      failures > 0 && !hasPassed((parseTime(time) ?? 0) + exponentialDelay(failures, firstBackoffMs, maxBackoffMs));
+    // Only one status write can be based on this version.
+    const request = `${workspace.metadata.uid}-${workspace.metadata.resourceVersion}`;
+    return { reason, request, image: saving?.image, isOfJob: isOfJob(workspace), activeRuns, isBackingOff, now };
+  },
+  SAVE_UNSUPPORTED(context, status) {
+    const reason = saveReason(context, status);
+    // A job that a rollout waits for does not need a save.
+    if (reason === "Rollout" && isOfJob(context.workspace)) return undefined;
+    const message = reason && problemOf(context);
+    return reason && message !== undefined ? { reason, message, now: context.now } : undefined;
+  },
+  SAVE_UNNEEDED(context, status) {
+    if (status.save === undefined || saveReason(context, status) !== undefined) return undefined;
+    return { isOfRunningJob: isOfJob(context.workspace) && !isOfFinishedJob(context.workspace) };
+  },
+};
+
+const restoreReport = ({ workspace }: Context, { restoreTime }: WorkspaceFields) =>
+  restoreTime === undefined ? reportOn(workspace, pendingRestore(workspace)) : undefined;
+
+/** Returns the bound Pod if its agent may still be running. */
+function livingPod({ podNamed, hasPassed }: Context, { boundPod = "", boundPodUID }: WorkspaceFields): Pod | undefined {
+  const pod = podNamed(boundPod);
+  if (pod === undefined || pod.metadata.uid !== boundPodUID || hasEnded(pod) || isTainted(pod)) return undefined;
+  const end = parseTime(pod.metadata.deletionTimestamp);
+  return end !== undefined && hasPassed(end + lostAfterDeletionMs) ? undefined : pod;
+}
+
+/** Returns the most urgent reason to save the workspace, if its files are complete and still needed. */
+function saveReason(context: Context, status: WorkspaceFields): WorkspaceSave["reason"] | undefined {
+  const { workspace, saving } = context;
+  const { metadata, spec } = workspace;
+  if (!spec.save && (saving === undefined || isOfFinishedJob(workspace))) return undefined;
+  if (metadata.deletionTimestamp !== undefined || (spec.restoreFrom && status.restoreTime === undefined))
+    return undefined;
+  const pod = livingPod(context, status);
+  if (pod === undefined) return undefined;
+  if (isDeleting(pod)) return "PodDeletion";
+  if (cordonTimeOf(pod) !== undefined) return "NodeDrain";
+  if (spec.save) return "Requested";
+  return isDraining(pod) ? "Rollout" : undefined;
+}
+
+function problemOf({ workspace, saving }: Context): string | undefined {
+  if (saving === undefined)
+    return `Runtime ${workspace.spec.runtime} does not save workspaces; set its spec.saveWorkspaces`;
+  return isDedicated(workspace) ? "a dedicated Pod and its services cannot be saved" : saving.problem;
+}

@@ -1,0 +1,23 @@
+/** The rules for deleting WorkflowRuns that TTLs and the retention share. */
+import type { Workflow } from "#api/kinds/workflow.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { isHeld } from "#controllers/archive/protection.ts";
+import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { ownerOf } from "#controllers/workflow-run/run/family.ts";
+import { isNeededBySchedule } from "#controllers/workflow-schedule/decide.ts";
+
+const workflowOf = ({ workflows }: Informers, { metadata, spec }: WorkflowRun): Workflow | undefined =>
+  spec.workflowRef && workflows.get(`${metadata.namespace}/${spec.workflowRef.name}`);
+
+/** Returns a run's TTL in seconds. A run that never started has no copy of its Workflow, so it uses the current Workflow. */
+export function workflowRunTtl(informers: Informers, run: WorkflowRun): number | undefined {
+  const defaults = run.status?.snapshotRef || ownerOf(run) ? run.status : workflowOf(informers, run)?.spec;
+  return run.spec.ttlSecondsAfterFinished ?? defaults?.ttlSecondsAfterFinished;
+}
+
+/** The results of these WorkflowActions exist only in the run until they are reported. */
+export const hasUnreportedActions = ({ status }: WorkflowRun): boolean => (status?.appliedActions ?? []).length > 0;
+
+/** Whether the archive or the schedule still needs a finished run. */
+export const isStillNeeded = (deps: ControllerDeps, informers: Informers, run: WorkflowRun): boolean =>
+  isHeld(deps, informers, run) || isNeededBySchedule(workflowOf(informers, run), run, deps.clock.now());

@@ -1,0 +1,50 @@
+/** Computes the fields of a Workflow's status that report how its runs have ended. This module is pure. */
+import type { LastRun, WorkflowStatus } from "#api/kinds/workflow.ts";
+import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { replacedAt } from "#api/replaced-run.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { ownerOf } from "#controllers/workflow-run/run/family.ts";
+import { parseTime } from "#util/time.ts";
+
+export type Results = Pick<WorkflowStatus, "lastRun" | "lastSuccessTime" | "lastFailureTime">;
+
+/** Returns undefined unless the run is a finished top-level run. */
+export function resultsOf(run: WorkflowRun): Results | undefined {
+  const { metadata, status } = run;
+  if (status?.completionTime === undefined || !hasEnded(status.phase) || ownerOf(run) !== undefined) return undefined;
+  const { completionTime } = status;
+  const lastRun = { name: metadata.name, result: resultOf(status), completionTime };
+  if (lastRun.result === "Succeeded") return { lastRun, lastSuccessTime: completionTime };
+  // A Stop is intended. The exception is a replaced run, because a schedule that replaces every run never finishes its work.
+  const isIntended = lastRun.result === "Stopped" && replacedAt(run) === undefined;
+  return isIntended ? { lastRun } : { lastRun, lastFailureTime: completionTime };
+}
+
+function resultOf({ phase, reason }: WorkflowRunStatus): LastRun["result"] {
+  if (phase === "Succeeded") return phase;
+  if (reason === "Stopped" || reason === "Terminated") return "Stopped";
+  return reason === "TimedOut" ? reason : "Failed";
+}
+
+const isAfter = (time: string | undefined, other: string | undefined): boolean =>
+  (parseTime(time) ?? 0) > (parseTime(other) ?? 0);
+
+/**
+ * Keeps the latest value of each field, so results can arrive repeatedly and in any order.
+ *
+ * @param since results from before this time are ignored
+ */
+export function withResults<T extends Results>(known: T, added: Results, since?: string): T {
+  const { lastRun, lastSuccessTime, lastFailureTime } = added;
+  const isNew = (time: string | undefined, old: string | undefined) => isAfter(time, old) && !isAfter(since, time);
+  return {
+    ...known,
+    ...(isNew(lastRun?.completionTime, known.lastRun?.completionTime) && { lastRun }),
+    ...(isNew(lastSuccessTime, known.lastSuccessTime) && { lastSuccessTime }),
+    ...(isNew(lastFailureTime, known.lastFailureTime) && { lastFailureTime }),
+  };
+}
+
+/** Whether a run has failed, and no run has succeeded since. */
+export const isFailing = ({ lastFailureTime, lastSuccessTime }: Results = {}): boolean =>
+  isAfter(lastFailureTime, lastSuccessTime);

@@ -1,0 +1,122 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
+import { labels } from "#api/labels.ts";
+import { persistentWorkspaces, workflows } from "#api/resources.ts";
+import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
+
+let world: ActionWorld;
+beforeEach(async () => {
+  world = await new ActionWorld().start();
+});
+afterEach(() => world.stop());
+
+const runbook = job(["reboot", "check"]);
+const api = () => world.plane.client.of(persistentWorkspaces);
+const workspaces = async () => (await api().list({ namespace, labelSelector: `${labels.job}=a` })).items;
+const jobStatus = async () => (await world.status("ci")).jobs?.a;
+const retry = (more: WorkflowActionSpec["retry"] = {}) =>
+  world.ask("ci", "Retry", { retry: { fromFailedStep: true, ...more } });
+
+async function setWorkspace(phase: "Bound" | "Lost"): Promise<void> {
+  const status = { phase, runtime: "bash", boundPod: "p", boundPodUID: "u", path: "/workspace/persistent/w" };
+  for (const workspace of await workspaces()) await api().update({ ...workspace, status }, "status");
+  await world.plane.settle();
+}
+
+async function failCheck(): Promise<void> {
+  await setWorkspace("Bound");
+  await world.finish("ci", "a", "reboot");
+  await world.finish("ci", "a", "check", "Failed");
+}
+
+async function expectRejection(why: string, more?: WorkflowActionSpec["retry"]): Promise<void> {
+  expect(await retry(more)).toMatchObject({ reason: "CannotContinueJob", message: expect.stringContaining(why) });
+  expect(await world.status("ci")).toMatchObject({ phase: "Failed", attempt: 1 });
+}
+
+/** Leaves the continued job waiting for its concurrency group, which the run `other` holds. */
+async function retryBehindOtherRun(): Promise<void> {
+  await world.run("ci", { a: { ...runbook, concurrency: "host" } });
+  await failCheck();
+  await world.run("other", { b: job(["hold"], { concurrency: "host" }) });
+  await retry();
+  expect(await jobStatus()).toMatchObject({ phase: "Waiting", attempt: 2 });
+}
+
+test("the workspace has no TTL from the Retry until the job ends again", async () => {
+  await retryBehindOtherRun();
+  const [workspace] = await workspaces();
+  expect([workspace?.spec.ttlSecondsAfterUnused, workspace?.metadata.labels?.[labels.attempt]]).toEqual([
+    undefined,
+    "2",
+  ]);
+  await world.finish("other", "b", "hold");
+  expect((await world.child("ci", "a", "check"))?.spec.workspace?.name).toBe(workspace?.metadata.name);
+  await world.finish("ci", "a", "check");
+  expect(await workspaces()).toMatchObject([{ spec: { ttlSecondsAfterUnused: 60 } }]);
+  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", actionHistory: [{ fromFailedStep: true }] });
+});
+
+test("a job whose workspace is deleted after the Retry does not continue in an empty workspace", async () => {
+  await retryBehindOtherRun();
+  for (const { metadata } of await workspaces()) {
+    await api().patch(metadata, { metadata: { finalizers: null } });
+    await api().delete(metadata);
+  }
+  await world.finish("other", "b", "hold");
+  expect(await jobStatus()).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  expect(await workspaces()).toEqual([]);
+});
+
+test("a job that is stopped before it continues can still continue later", async () => {
+  await retryBehindOtherRun();
+  await world.ask("ci", "Stop");
+  await world.finish("other", "b", "hold");
+  await retry();
+  expect(await jobStatus()).toMatchObject({ attempt: 3, steps: [{ phase: "Succeeded" }, { phase: "Running" }] });
+});
+
+test("a job without finished steps starts in a new workspace if its Pod was lost", async () => {
+  await world.run("ci", { a: runbook });
+  await setWorkspace("Bound");
+  await world.finish("ci", "a", "reboot", "Failed");
+  await setWorkspace("Lost");
+  expect((await retry()).message).toContain("every job starts from its first step");
+  expect(await workspaces()).toHaveLength(2);
+});
+
+test("the Retry is rejected if a dependency runs again, or the Pod was lost", async () => {
+  await world.run("ci", { build: job(["make"]), a: { ...runbook, needs: "build" } });
+  await world.finish("ci", "build", "make");
+  await failCheck();
+  await expectRejection('it needs job "build"', { nodeFieldSelector: "job=build", restartSuccessful: true });
+  await setWorkspace("Lost");
+  await expectRejection("its Pod was lost");
+});
+
+const withStep = (name: string, condition: string): JobSpec =>
+  job([], { steps: [step("reboot"), step("check"), { ...step(name), if: condition }] });
+
+test("the Retry is rejected after a cleanup step", async () => {
+  await world.run("ci", { a: withStep("undo", "failure()") });
+  await failCheck();
+  await world.finish("ci", "a", "undo");
+  await expectRejection('the later step "undo" has run');
+});
+
+test("a step that a Stop has excluded does not count as done", async () => {
+  await world.run("ci", { a: withStep("publish", "!cancelled()") });
+  await setWorkspace("Bound");
+  await world.finish("ci", "a", "reboot");
+  await world.ask("ci", "Stop");
+  await world.finish("ci", "a", "check");
+  await expectRejection('the condition of step "publish"');
+});
+
+test("the Retry is rejected for a job that calls a Workflow", async () => {
+  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs: { b: runbook } } });
+  await world.run("ci", { a: { uses: "inner" } });
+  await world.finish((await jobStatus())?.workflowRunName ?? "", "b", "reboot", "Failed");
+  await expectRejection("it calls a Workflow");
+});

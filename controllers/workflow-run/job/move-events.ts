@@ -1,0 +1,28 @@
+import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { StatusEvent } from "#controllers/status-events.ts";
+
+/** A drain can move hundreds of jobs at once. The status lists every move. */
+const maxEvents = 4;
+
+/** Returns the Events for the jobs that have just left their Pod, requested a new one, or failed to move. */
+export function moveEvents(old: WorkflowRunStatus | undefined, { jobs = {} }: WorkflowRunStatus): StatusEvent[] {
+  return Object.entries(jobs)
+    .flatMap(([id, job]) => eventOf(id, old?.jobs?.[id], job) ?? [])
+    .slice(0, maxEvents);
+}
+
+function eventOf(
+  id: string,
+  old: JobStatus | undefined,
+  { cannotMove, savedFiles, moves }: JobStatus,
+): StatusEvent | undefined {
+  if (cannotMove !== undefined && cannotMove !== old?.cannotMove)
+    return { type: "Warning", reason: "SaveFailed", message: `job ${id} cannot leave its Pod: ${cannotMove}` };
+  const move = savedFiles === old?.savedFiles ? undefined : moves?.at(-1);
+  if (move === undefined) return undefined;
+  const image = move.previousImage ? `, whose image is no longer ${move.previousImage}` : "";
+  const progress = savedFiles
+    ? `saved its files and released its Pod (${move.reason})`
+    : `continues on a new Pod${image}`;
+  return { type: "Normal", reason: "JobMoved", message: `job ${id} ${progress}` };
+}

@@ -1,0 +1,47 @@
+import { isDedicated } from "#api/workspace-pod.ts";
+import type { jobMachine } from "#machines/job/machine.ts";
+import { releaseAfterMs } from "#machines/job/move.ts";
+import type { Observers } from "#machines/lib/observe.ts";
+import { parseTime } from "#util/time.ts";
+import { ifOwned } from "../run/context.ts";
+import { currentRunName } from "./backlog.ts";
+import type { JobContext } from "./context.ts";
+import { archiveToMove, whyFilesLost, workspaceOf } from "./workspace.ts";
+
+/** The observers for moving a job to another Pod. */
+export const moveObservers: Observers<typeof jobMachine, JobContext> = {
+  WORKSPACE_SAVED(context, job) {
+    const workspace = ifOwned(workspaceOf(context, job));
+    // A workspace that has a TTL can still discard its save.
+    if (workspace === undefined || workspace.spec.ttlSecondsAfterUnused !== undefined) return undefined;
+    const archive = archiveToMove(workspace);
+    if (archive === undefined || archive === job.savedFiles) return undefined;
+    const { reason = "PodDeletion", image } = workspace.status?.save ?? {};
+    return { archive, reason, image, now: context.now };
+  },
+  RESTORE_DUE(context, job) {
+    if (job.savedFiles === undefined || currentRunName(job) === undefined) return undefined;
+    return workspaceOf(context, job).kind === "absent" && whyFilesLost(context, job) === undefined ? {} : undefined;
+  },
+  RESTORE_STARTED(context, job) {
+    const workspace = job.savedFiles === undefined ? undefined : ifOwned(workspaceOf(context, job));
+    if (!workspace || workspace.spec.restoreFrom?.archive !== job.savedFiles || archiveToMove(workspace))
+      return undefined;
+    return {
+      image: context.runtimeOf(workspace.spec.runtime)?.spec.template.spec.containers[0]?.image,
+      now: context.now,
+    };
+  },
+  SAVE_PROBLEM(context, job) {
+    const message = ifOwned(workspaceOf(context, job))?.status?.save?.error;
+    return message === job.cannotMove ? undefined : { message };
+  },
+  GATE_WAITING(context, job) {
+    const workspace = ifOwned(workspaceOf(context, job));
+    if (workspace?.status?.phase !== "Bound" || workspace.spec.save || isDedicated(workspace)) return undefined;
+    const since = parseTime(job.steps?.find(({ phase }) => phase === "Suspended")?.startTime);
+    if (since === undefined || !context.runtimeOf(workspace.spec.runtime)?.spec.saveWorkspaces) return undefined;
+    context.hasPassed(since + releaseAfterMs); // sets the timer for the guard
+    return { waitedMs: context.now - since };
+  },
+};

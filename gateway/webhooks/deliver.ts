@@ -1,0 +1,46 @@
+import { Type } from "@sinclair/typebox";
+import { Closed, type Infer, Text } from "#api/contract.ts";
+import { workflowRuns, workflows } from "#api/resources.ts";
+import { Enum } from "#api/schema.ts";
+import type { Clock } from "#kube/ports.ts";
+import type { Client } from "#kube/resource.ts";
+import { failure, isAlreadyExists, isOverQuota, isTransient, StatusError } from "#kube/transport.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { buildDeliveredRun, type Delivery } from "./delivery.ts";
+
+export const DeliveryResult = Closed({
+  result: Enum(["Started", "Duplicate", "Skipped"], { description: "What the delivery did." }),
+  workflowRun: Type.Optional(Text("The name of the WorkflowRun. Absent if the delivery was skipped.")),
+  message: Type.Optional(Text("Why the delivery started no run.")),
+});
+export type DeliveryResult = Infer<typeof DeliveryResult>;
+
+export const statusCodeOf = ({ result }: DeliveryResult): number => (result === "Started" ? 201 : 200);
+
+/**
+ * Starts the run of a delivery, and resolves when it is stored. The run's name follows from the delivery's key, so the API server
+ * rejects a duplicate, whichever replica receives it.
+ *
+ * @throws StatusError
+ */
+export async function deliver(delivery: Delivery, client: Client, clock: Clock): Promise<DeliveryResult> {
+  const ref = { namespace: delivery.namespace, name: delivery.workflow };
+  const workflow = await client.of(workflows).get(ref).catch(rethrowForSender);
+  const run = buildDeliveredRun(workflow, delivery, clock.now());
+  if (run === undefined) return { result: "Skipped", message: "the condition in on.webhook.if is false" };
+  const workflowRun = run.metadata.name;
+  try {
+    await client.of(workflowRuns).create(run);
+    return { result: "Started", workflowRun };
+  } catch (error) {
+    if (!isAlreadyExists(error)) rethrowForSender(error);
+    return { result: "Duplicate", workflowRun, message: "an earlier delivery with the same key started this run" };
+  }
+}
+
+/** Senders such as Alertmanager repeat a request only after a 5xx. */
+function rethrowForSender(error: unknown): never {
+  if (!isTransient(error) && !isOverQuota(error)) throw error;
+  const message = `the run may not have started: ${errorMessage(error)}; send the delivery again`;
+  throw new StatusError(failure(503, "ServiceUnavailable", message), 1000, { cause: error });
+}

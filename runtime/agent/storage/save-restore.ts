@@ -1,0 +1,105 @@
+/** Copies the files of a workspace to and from the artifact store. */
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { workspaceLayout } from "#files/layout.ts";
+import { prepareWorkspace, removeWorkspace, restoreWorkspace } from "#files/workspaces.ts";
+import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
+import { loadWorkspace, storeWorkspace, workspaceFiles } from "#runtime/snapshots/transfer.ts";
+import { type CacheStore, isRetryable } from "#stores/port.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { hash8 } from "#util/hash.ts";
+import type { AgentDeps, AttemptDeps } from "../deps.ts";
+import { retryTransient } from "../retry.ts";
+import type { Workspaces } from "./workspaces.ts";
+
+export interface TransferContext extends AttemptDeps {
+  readonly workspaces: Workspaces;
+  /** Whether the Pod is terminating. */
+  isLeaving(): boolean;
+}
+
+/** How long a save waits for the store. Runs wait too, so it is better to let them continue and to try again later. */
+const saveRetryMs = 60_000;
+/** The limit for a transfer, including the wait for the store. */
+const timeoutMs = 3_600_000;
+const executorRetryMs = 15_000;
+
+/** Saves a workspace in which no Run is active, and returns the ID of the archive. */
+export async function saveFiles(
+  context: TransferContext,
+  workspace: PersistentWorkspace,
+  request: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const { deps, workspaces } = context;
+  const { clock, files, random } = deps;
+  const { name, uid } = workspace.metadata;
+  if (await hasProcesses(deps, name, signal))
+    throw new Error("a background process or service is still running, and processes cannot move to another Pod");
+  const layout = workspaceLayout(files.root, name);
+  // This fails if the files are missing, which must not result in an empty archive.
+  await workspaces.prepare(workspace, (used) => prepareWorkspace(files, layout, { uid, used }));
+  const until = clock.now() + saveRetryMs;
+  const mayWait = () => context.isLeaving() || clock.now() < until;
+  // Each upload has a new name, so that a restarted agent cannot replace an archive that it has reported.
+  return transfer(context, signal, mayWait, (store, limited) =>
+    storeWorkspace(workspaceFiles(deps, layout), store, `${request}.${hash8(random.uuid())}`, limited),
+  );
+}
+
+/** Restores the files of `spec.restoreFrom`. After a failure, no files remain. */
+export function restoreFiles(
+  context: TransferContext,
+  workspace: PersistentWorkspace,
+  signal: AbortSignal,
+): Promise<void> {
+  const { deps, workspaces } = context;
+  const { metadata, spec } = workspace;
+  const layout = workspaceLayout(deps.files.root, metadata.name);
+  const load = (store: CacheStore, limited: AbortSignal) =>
+    loadWorkspace(workspaceFiles(deps, layout), store, spec.restoreFrom?.archive ?? "", limited);
+  return workspaces.prepare(workspace, async () => {
+    try {
+      await restoreWorkspace(deps.files, layout, metadata.uid, () => transfer(context, signal, () => true, load));
+    } catch (error) {
+      // After a cancellation, the directory on a shared volume may already belong to another Pod.
+      if (!signal.aborted) await removeWorkspace(deps.files, layout);
+      throw error;
+    }
+  });
+}
+
+/** Fails if the executor has exited, because it may have ended processes that later Runs need. */
+async function hasProcesses(deps: AgentDeps, name: string, signal: AbortSignal): Promise<boolean> {
+  const isTransient = (error: unknown) => error instanceof ExecutorUnavailableError;
+  const retry = { ...deps, signal, isTransient, until: deps.clock.now() + executorRetryMs };
+  const health = await retryTransient(() => deps.executor.health(signal, { liveOwnersOnly: true }), retry);
+  return health.backgroundOwners?.includes(name) ?? false;
+}
+
+/** Repeats `work` while the store is down and `mayWait` allows it. */
+async function transfer<T>(
+  { deps, pools }: AttemptDeps,
+  cancelled: AbortSignal,
+  mayWait: () => boolean,
+  work: (store: CacheStore, signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const store = storeOf(deps);
+  const timeout = new AbortController();
+  const signal = AbortSignal.any([cancelled, timeout.signal]);
+  let lastError = "";
+  const cancelTimer = deps.clock.after(timeoutMs, () =>
+    timeout.abort(new Error(`the transfer did not finish within an hour${lastError}`)),
+  );
+  function isTransient(error: unknown): boolean {
+    lastError = `: ${errorMessage(error)}`;
+    return isRetryable(error) && mayWait();
+  }
+  const attempt = () => pools.transfer.run(() => work(store, signal), signal);
+  return retryTransient(attempt, { ...deps, signal, isTransient }).finally(cancelTimer);
+}
+
+function storeOf({ savedWorkspaces }: AgentDeps): CacheStore {
+  if (savedWorkspaces === undefined)
+    throw new Error("the Pod has no artifact store; set spec.artifactStore in the Runtime");
+  return savedWorkspaces;
+}

@@ -1,0 +1,139 @@
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { annotations } from "#api/labels.ts";
+import { keyOf } from "#api/meta.ts";
+import { persistentWorkspaces, runtimes } from "#api/resources.ts";
+import { pendingRestore, pendingSave, reportOn, type TransferReport } from "#api/workspace-save.ts";
+import { pods } from "#kube/builtin.ts";
+import { sleep } from "#kube/ports.ts";
+import { isNotFound } from "#kube/transport.ts";
+import { only } from "#stores/streams.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { retryTransient } from "../retry.ts";
+import { restoreFiles, saveFiles, type TransferContext } from "./save-restore.ts";
+import type { WorkspaceView } from "./workspaces.ts";
+
+type View = WorkspaceView & { values(): Iterable<PersistentWorkspace> };
+
+interface Transfer {
+  readonly request: string;
+  readonly cancel: AbortController;
+  readonly done: Promise<void>;
+}
+
+const announceIntervalMs = 5000;
+const drainPollMs = 100;
+
+/** Performs the saves and restores that this Pod's workspaces request. See `api/workspace-save.ts` for the protocol. */
+export class WorkspaceTransfers {
+  readonly #context: TransferContext;
+  readonly #view: View;
+  readonly #life: AbortSignal;
+  /** By workspace name. An entry remains until the watch shows its report, so that the transfer is not repeated. */
+  readonly #transfers = new Map<string, Transfer>();
+  #isAnnouncing = false;
+
+  constructor(context: TransferContext, view: View, life: AbortSignal) {
+    this.#context = context;
+    this.#view = view;
+    this.#life = life;
+  }
+
+  /** Starts or cancels the transfer of a workspace. Call this when the workspace changes, and when one of its Runs ends. */
+  sync(name: string): void {
+    const workspace = this.#view.get(name);
+    const request = workspace && this.#openRequest(workspace);
+    const current = this.#transfers.get(name);
+    if (current !== undefined && current.request !== request && !current.cancel.signal.aborted) {
+      current.cancel.abort(new Error("the transfer is no longer needed"));
+      void current.done.then(() => {
+        this.#transfers.delete(name);
+        this.sync(name);
+      });
+    }
+    if (current !== undefined || workspace === undefined || request === undefined || this.#life.aborted) return;
+    if (this.#isSaving(workspace)) void this.#announceSaves();
+    if (this.#view.isReferenced(name)) return;
+    const cancel = new AbortController();
+    const done = this.#perform(workspace, request, AbortSignal.any([cancel.signal, this.#life]));
+    this.#transfers.set(name, { request, cancel, done });
+  }
+
+  /** Resolves when no transfer uses the workspace's directory. */
+  settled(name: string): Promise<void> | undefined {
+    return this.#transfers.get(name)?.done;
+  }
+
+  /** Resolves when a terminating Pod has nothing left to save. */
+  async drained(signal: AbortSignal): Promise<void> {
+    // The controller requests the last save in the write that marks a workspace as lost.
+    const isUndecided = ({ status }: PersistentWorkspace) => status?.phase === "Bound";
+    const expectsRequests = this.#some(isUndecided) && (await this.#savesOnDeletion(signal));
+    while (!signal.aborted && this.#some((one) => this.#isSaving(one) || (expectsRequests && isUndecided(one))))
+      await sleep(this.#context.deps.clock, drainPollMs, signal);
+  }
+
+  /** A local cluster also stops its agents without deleting their Pods. */
+  async #savesOnDeletion(signal: AbortSignal): Promise<boolean> {
+    const { client, self, savedWorkspaces } = this.#context.deps;
+    const { namespace } = self;
+    if (savedWorkspaces === undefined) return false;
+    try {
+      const { spec } = await client.of(runtimes).get({ namespace, name: self.runtime }, signal);
+      if (!spec.saveWorkspaces) return false;
+      const { metadata } = await client.of(pods).get({ namespace, name: self.pod }, signal);
+      return metadata.deletionTimestamp !== undefined;
+    } catch (error) {
+      return !isNotFound(error);
+    }
+  }
+
+  #some(test: (workspace: PersistentWorkspace) => boolean): boolean {
+    return [...this.#view.values()].some(test);
+  }
+
+  #openRequest(workspace: PersistentWorkspace): string | undefined {
+    const { metadata, status } = workspace;
+    if (status?.boundPodUID !== this.#context.deps.self.podUid || metadata.deletionTimestamp !== undefined)
+      return undefined;
+    const request = pendingSave(status) ?? (status.phase === "Bound" ? pendingRestore(workspace) : undefined);
+    return reportOn(workspace, request) === undefined ? request : undefined;
+  }
+
+  #isSaving(workspace: PersistentWorkspace): boolean {
+    return pendingSave(workspace.status) !== undefined && this.#openRequest(workspace) !== undefined;
+  }
+
+  async #perform(workspace: PersistentWorkspace, request: string, signal: AbortSignal): Promise<void> {
+    const { deps } = this.#context;
+    const work = this.#isSaving(workspace)
+      ? saveFiles(this.#context, workspace, request, signal).then((archive) => ({ request, archive }))
+      : restoreFiles(this.#context, workspace, signal).then(() => ({ request }));
+    const report: TransferReport = await work.catch((error: unknown) => ({ request, error: errorMessage(error) }));
+    if (signal.aborted) return;
+    deps.logger.info("workspace transfer ended", { workspace: keyOf(workspace), ...report });
+    const metadata = {
+      uid: workspace.metadata.uid,
+      annotations: { [annotations.transferReport]: JSON.stringify(report) },
+    };
+    const send = () => deps.client.of(persistentWorkspaces).patch(workspace.metadata, { metadata });
+    const isTransient = (error: unknown) => {
+      deps.logger.warn("could not report a workspace transfer; retrying", { workspace: keyOf(workspace), error });
+      return true;
+    };
+    await retryTransient(send, { ...deps, signal, isTransient }).catch(() => {}); // the request was withdrawn
+  }
+
+  /** Keeps a marker in the store while saves are pending. The included store delays its shutdown while it sees a recent marker. */
+  async #announceSaves(): Promise<void> {
+    const { clock, logger, self, savedWorkspaces: store } = this.#context.deps;
+    if (this.#isAnnouncing || store === undefined) return;
+    this.#isAnnouncing = true;
+    while (!this.#life.aborted && this.#some((one) => this.#isSaving(one))) {
+      await store
+        .put(`${self.podUid}.pending`, only(Buffer.from(self.pod)), { maxBytes: 256, signal: this.#life })
+        .catch((error: unknown) => logger.debug("could not announce a save to the store", { error }));
+      await sleep(clock, announceIntervalMs, this.#life);
+    }
+    this.#isAnnouncing = false;
+  }
+}

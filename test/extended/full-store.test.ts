@@ -1,0 +1,44 @@
+/** Fills the included store's server, on a real file system. */
+import { mkdir, mkdtemp, rmdir, statfs } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { expect, onTestFinished, test } from "vitest";
+import { StoreUnavailableError } from "#stores/port.ts";
+import { canMount, mountTmpfs, unmount } from "#test/support/mounts.ts";
+import { bucketSubject } from "#test/support/s3/subject.ts";
+import { startVersitygw } from "#test/support/s3/versitygw.ts";
+
+const mebibyte = 2 ** 20;
+
+test.runIf(canMount).each([
+  ["its last block", 2 * mebibyte, undefined, 20_000],
+  ["its last inode", 40 * mebibyte, 1200, 100],
+  ["its space while it receives parts", 10 * mebibyte, undefined, 11 * mebibyte],
+  ["its space while it joins parts", 40 * mebibyte, undefined, 11 * mebibyte],
+])("a store that has used %s recovers when its entries are deleted", async (_, volumeBytes, inodes, objectBytes) => {
+  const volume = await mkdtemp(join(tmpdir(), "krt-full-"));
+  mountTmpfs(volume, volumeBytes, inodes);
+  onTestFinished(() => {
+    unmount(volume);
+    return rmdir(volume);
+  });
+  await mkdir(join(volume, "metadata"));
+  await using server = await startVersitygw("127.0.0.1", join(volume, "metadata"), volume);
+  const store = await bucketSubject(server.endpoint).open({ clusterUid: "c", namespace: "n" });
+  const put = (runUid: string, maxBytes: number) =>
+    store.put({ runUid, name: "data" }, Readable.from([Buffer.alloc(maxBytes)]), { maxBytes });
+
+  // Runs keep trying to store their results after the first failure.
+  for (let [index, failures] = [0, 0]; failures < 5; index++) {
+    await put(`run-${index}`, objectBytes).catch((error: unknown) => {
+      expect(error).toBeInstanceOf(StoreUnavailableError);
+      failures++;
+    });
+  }
+  for (const { runUid } of await Array.fromAsync(store.list())) await store.delete(runUid);
+
+  const { bfree, blocks } = await statfs(volume);
+  expect(bfree / blocks).toBeGreaterThan(0.95);
+  await expect(put("recovered", mebibyte)).resolves.toMatchObject({ sizeBytes: mebibyte });
+});

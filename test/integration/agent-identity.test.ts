@@ -1,0 +1,117 @@
+import { beforeEach, expect, test } from "vitest";
+import type { RunSpec } from "#api/kinds/run.ts";
+import { workspaceLayout } from "#files/layout.ts";
+import { failure, StatusError, TransportError } from "#kube/transport.ts";
+import { TokenIssuer } from "#runtime/agent/identity/token-issuer.ts";
+import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
+import { AgentWorld } from "./support/agent-world.ts";
+
+const minute = 60_000;
+const step = { workspace: { name: "ws" }, mode: { task: { shared: {} } } };
+let world: AgentWorld;
+let issued: number;
+/** The next token requests fail with these errors. */
+let errors: Error[];
+let started: ExecuteRequest | undefined;
+
+function startAgent(): void {
+  async function request<T>(): Promise<T> {
+    if (errors.length > 0) throw errors.shift();
+    return { status: { token: `jwt-token-${++issued}` } } as T;
+  }
+  const access = { server: "https://api", credentials: async () => ({ headers: {}, tls: { ca: "CA" } }) };
+  const offered = { serviceAccountName: "deployer", audiences: ["vault"] };
+  world.issuer = new TokenIssuer(offered, { ...access, transport: { request }, namespace: "default", runtime: "bash" });
+  world.start();
+}
+
+beforeEach(async () => {
+  [world, issued, errors, started] = [new AgentWorld(), 0, [], undefined];
+  await world.createWorkspace("ws");
+  startAgent();
+  return () => {
+    world.crash();
+    world.api.close();
+  };
+});
+
+async function submit(name: string, program: SimulatedProgram, spec: Partial<RunSpec> = {}): Promise<void> {
+  world.programs.set(name, (_, request) => {
+    started = request;
+    return program;
+  });
+  await world.createRun(name, { identity: {}, ...spec });
+  await world.assign(name);
+}
+
+const directory = () => started?.platformEnv?.KRUNTIME_IDENTITY_DIR ?? "";
+const token = () =>
+  world.files.readFile(`${directory()}/token`, 100).then(
+    (bytes) => Buffer.from(bytes).toString(),
+    () => undefined,
+  );
+const untilToken = (value: string | undefined) => world.until(async () => (await token()) === value);
+const printed = () => world.sink.records.filter(({ stream }) => stream === "stdout").map(({ message }) => message);
+
+test("a token is renewed despite errors and an agent restart, always masked, and removed at the end", async () => {
+  errors = [new TransportError("reset")];
+  const output = [
+    { atMs: 11 * minute, data: `jwt-token-1 jwt-token-2 jwt-token-3 jwt-token-4 ${btoa("jwt-token-4")} plain\n` },
+  ];
+  await submit("long", { durationMs: 12 * minute, output });
+  await untilToken("jwt-token-1");
+  errors = [new TransportError("reset")];
+  await untilToken("jwt-token-2");
+  world.crash();
+  startAgent();
+  await untilToken("jwt-token-4");
+  expect((await world.untilOver("long")).phase).toBe("Succeeded");
+  expect(printed()).toEqual(["*** *** *** *** *** plain"]);
+  await untilToken(undefined);
+  const later = world.clock.now() + 6 * minute;
+  await world.until(() => world.clock.now() > later);
+  expect(issued).toBe(4);
+});
+
+test("a step's token stays outside its workspace, and later steps mask it too", async () => {
+  await submit("one", { durationMs: 10, output: [{ data: "::add-mask::other\njwt-token-1\n" }] }, step);
+  await world.untilOver("one");
+  expect(printed().at(-1)).toBe("***");
+  await submit("two", { durationMs: 10, output: [{ data: "jwt-token-1 jwt-token-2\n" }] }, step);
+  await world.untilOver("two");
+  expect(printed().at(-1)).toBe("*** ***");
+  const workspace = workspaceLayout(world.files.root, "ws");
+  expect(Object.values(workspace).filter((path) => directory().startsWith(path))).toEqual([]);
+  expect(Buffer.from(await world.files.readFile(workspace.masks, 100)).toString()).toBe("\nother");
+});
+
+test("an output cannot contain the token", async () => {
+  await submit("leak", { durationMs: 10, writesFiles: [{ path: "$KRUNTIME_OUTPUTS", content: "a=jwt-token-1\n" }] });
+  const status = await world.untilOver("leak");
+  expect(status.phase).toBe("Failed");
+  expect(JSON.stringify(status)).not.toContain("jwt-token-1");
+});
+
+test.each<[Partial<RunSpec>, unknown]>([
+  [step, expect.stringMatching(/identity\/kubeconfig$/)],
+  [{ identity: { audience: "vault" } }, undefined],
+  [{ env: [{ name: "KUBECONFIG", value: "mine" }] }, "mine"],
+])("KUBECONFIG of a Run with %j", async (spec, value) => {
+  await submit("run", { durationMs: 10 }, spec);
+  expect((await world.untilOver("run")).phase).toBe("Succeeded");
+  expect(started?.env?.KUBECONFIG).toEqual(value);
+});
+
+test.each([
+  [{}, "grant ServiceAccount runtime-bash the verb create"],
+  [{ audience: "other" }, "does not allow the audience other"],
+])("a program does not start without its token: %j", async (identity, message) => {
+  errors = [new StatusError(failure(403, "Forbidden", "forbidden"))];
+  await submit("denied", { durationMs: 10 }, { identity });
+  expect(await world.untilOver("denied")).toMatchObject({
+    reason: "SecretNotAvailable",
+    message: expect.stringContaining(message),
+  });
+  expect(started).toBeUndefined();
+});

@@ -1,0 +1,57 @@
+/** A user inspects a failed job, fixes it, and continues it from the failed step. */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { runtimes, workflowRuns } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { bashRuntime, claim, TestCluster, workflowRun } from "./support/cluster.ts";
+import { krtHere } from "./support/krt-in-process.ts";
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await TestCluster.start();
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(runtimes, bashRuntime());
+  await cluster.ready("bash", 1);
+});
+afterAll(() => cluster?.stop());
+
+const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+const ended = async (name: string, attempt: number) =>
+  (await cluster.until(workflowRuns, name, ({ status }) => hasEnded(status?.phase) && status?.attempt === attempt))
+    .status;
+
+test("a job continues with its files, variables and artifacts, and repeats no finished step", async () => {
+  const plan = { "runs-on": "bash", steps: [{ name: "plan", run: 'echo ok > "$KRUNTIME_ARTIFACTS_DIR/plan"' }] };
+  const steps = [
+    {
+      name: "reboot",
+      run: 'echo rebooted | tee -a log "$KRUNTIME_ARTIFACTS_DIR/log"; echo HOST=db1 >> "$KRUNTIME_ENV"',
+    },
+    { name: "check", artifacts: [{ from: "jobs.plan.artifacts.plan", path: "plan" }], run: "test -e fixed" },
+    { name: "report", run: 'echo "$HOST" $(cat plan) >> log' },
+  ];
+  await cluster.create(workflowRuns, workflowRun("patch", { plan, host: { "runs-on": "bash", needs: "plan", steps } }));
+  expect(await ended("patch", 1)).toMatchObject({ phase: "Failed" });
+
+  const exec = (...args: string[]) => krt("workflow", "exec", "patch", ...args);
+  expect(await exec("--", "sh", "-c", 'cat log; echo "$HOST"; touch fixed; exit 7')).toMatchObject({
+    code: 7,
+    out: "rebooted\ndb1\n",
+  });
+  for (const flags of [["--dry-run"], []])
+    expect((await krt("workflow", "retry", "patch", "--from-failed-step", ...flags)).out).toContain(
+      "continues from host/check",
+    );
+  expect(await ended("patch", 2)).toMatchObject({ phase: "Succeeded", jobs: { host: { artifacts: { log: {} } } } });
+
+  expect((await exec("--", "true")).err).toMatch(/has no failed job.*Use --job/s);
+  expect((await exec("--job", "host", "--", "cat", "log")).out).toBe("rebooted\ndb1 ok\n");
+  expect((await krt("logs", "workflowrun/patch")).out.match(/rebooted/g)).toHaveLength(1);
+});
+
+test("a step is retried only for the exit codes that it lists", async () => {
+  const retry = { attempts: 5, maxBackoff: "10ms", exitCodes: [1, 2] };
+  const steps = [{ name: "fetch", retry, run: 'exit "$KRUNTIME_ATTEMPT"' }];
+  await cluster.create(workflowRuns, workflowRun("codes", { a: { "runs-on": "bash", steps } }));
+  expect((await ended("codes", 1))?.jobs?.a?.steps).toMatchObject([{ attempt: 3, exitCode: 3 }]);
+});

@@ -1,0 +1,82 @@
+/** Moves jobs with real programs and files. `test/simulation/moving-jobs.test.ts` covers the timeouts and the failures. */
+import { writeFile } from "node:fs/promises";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
+import { krtHere } from "./support/krt-in-process.ts";
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await TestCluster.start();
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(runtimes, bashRuntime({ saveWorkspaces: true }));
+});
+afterAll(() => cluster?.stop());
+
+const krt = (...args: string[]) => krtHere(`${cluster.directory}/kubeconfig`, args);
+
+test("jobs continue with their files, paths and masks when their Pod is deleted, unless they have a process", async () => {
+  const signal = `${cluster.directory}/continue`;
+  const wait = { name: "wait", run: `until [ -e ${signal} ]; do sleep 0.1; done; echo once >> log` };
+  const prepare = [
+    'mkdir bin; printf "#!/bin/sh\\ncat $PWD/log\\n" > bin/tool; chmod +x bin/tool; ln -s "$PWD/log" ~/link',
+    'echo "$PWD/bin" >> "$GITHUB_PATH"; echo "LOG=$PWD/log" >> "$GITHUB_ENV"; echo "log=$PWD/log" >> "$GITHUB_OUTPUT"',
+    'echo "::add-mask::hunter2hunter2"; echo kept > "$TMPDIR/file"',
+  ].join("\n");
+  const check = 'echo hunter2hunter2 $(tool) $(cat ~/link "$LOG" "${{ steps.prepare.outputs.log }}")';
+  const jobs = (first: string, last: string) => ({
+    build: { "runs-on": "bash", steps: [{ id: "prepare", run: first }, wait, { id: "check", run: last }] },
+  });
+  await cluster.create(workflowRuns, workflowRun("native", jobs(prepare, check)));
+  await cluster.create(workflowRuns, workflowRun("server", jobs("sleep 600 > /dev/null 2>&1 &", "true")));
+  const file = `${cluster.directory}/github.yml`;
+  await writeFile(file, JSON.stringify({ on: "push", jobs: jobs(prepare, `${check} $(cat "$TMPDIR/file")`) }));
+  const { out, err } = await krt("workflow", "run", "-f", file);
+  const github = /github-\w+/.exec(out)?.[0] ?? expect.unreachable(err);
+  const isWaiting = ({ steps = [] }: Partial<JobStatus> = {}) =>
+    steps.some(({ name, phase }) => name === "prepare" && phase === "Succeeded");
+  for (const name of ["native", "server", github])
+    await cluster.until(workflowRuns, name, ({ status }) => isWaiting(status?.jobs?.build));
+
+  for (const { metadata } of await cluster.pods("bash")) await cluster.client.of(pods).delete(metadata);
+  const { items } = await cluster.client.of(persistentWorkspaces).list({ namespace });
+  const hasLeft = async ({ metadata }: (typeof items)[number]) => {
+    const current = await orNothing(cluster.get(persistentWorkspaces, metadata.name));
+    return current?.metadata.uid !== metadata.uid || current.status?.phase === "Lost";
+  };
+  for (const workspace of items) await expect.poll(() => hasLeft(workspace), { timeout: 60_000 }).toBe(true);
+  await writeFile(signal, "");
+
+  for (const [name, output] of Object.entries({
+    native: "*** once once once once",
+    [github]: "*** once once once once kept",
+  })) {
+    const { status } = await cluster.workflowFinished(name);
+    expect(status?.jobs?.build).toMatchObject({ phase: "Succeeded", moves: [{ reason: "PodDeletion" }] });
+    expect((await krt("workflow", "logs", name)).out).toContain(output);
+  }
+  expect((await krt("workflow", "describe", "native")).out).toMatch(/Moves:\n.*\n +build .* PodDeletion/);
+  const { status } = await cluster.workflowFinished("server");
+  expect(status?.jobs?.build).toMatchObject({
+    reason: "WorkspaceLost",
+    message: expect.stringContaining("background process"),
+  });
+});
+
+test("krt restores only a workspace that is saved", async () => {
+  const { metadata } = await cluster.create(persistentWorkspaces, {
+    metadata: { name: "old", namespace },
+    spec: { runtime: "bash", cleanupPolicy: "Retain" },
+  });
+  await cluster.create(runs, bashRun("write", "echo kept > file", { workspace: { name: "old" } }));
+  await cluster.finished("write");
+  expect((await krt("workspace", "restore", "old", "new")).err).toContain("workspace old is not saved");
+  await cluster.client.of(persistentWorkspaces).patch(metadata, { spec: { save: true } });
+  expect(await krt("workspace", "restore", "old", "new")).toMatchObject({ code: 0 });
+  expect((await cluster.get(persistentWorkspaces, "new")).spec.cleanupPolicy).toBe("Retain");
+  await cluster.create(runs, bashRun("read", "grep kept file", { workspace: { name: "new" } }));
+  expect((await cluster.finished("read")).status?.phase).toBe("Succeeded");
+});

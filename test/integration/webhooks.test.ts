@@ -1,0 +1,119 @@
+/** Webhooks on a local cluster, through its gateway and its receiver. */
+import { Agent, request } from "undici";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { gatewayAddress } from "#api/gateway-api.ts";
+import { labels } from "#api/labels.ts";
+import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { createReceiver } from "#gateway/webhooks/receiver.ts";
+import { configMaps, secrets } from "#kube/builtin.ts";
+import { createClient } from "#kube/client.ts";
+import { silentLogger as logger } from "#kube/silent-logger.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { type ApiRequest, TransportError } from "#kube/transport.ts";
+import { signatureHeader } from "#test/support/signature.ts";
+import { bashRuntime, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
+
+const secret = "a-secret-of-enough-length";
+const pathOf = (workflow: string) => `/v1/namespaces/${namespace}/workflows/${workflow}/webhook`;
+let cluster: TestCluster;
+let address: Readonly<Record<string, string>>;
+let dispatcher: Agent;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start();
+  address = (await cluster.client.of(configMaps).get(gatewayAddress)).data ?? {};
+  dispatcher = new Agent({ connect: { ca: address["ca.crt"] ?? "" } });
+  const {
+    metadata,
+    spec: { template },
+  } = bashRuntime();
+  await cluster.create(runtimes, { metadata, spec: { template, identity: { serviceAccountName: "deployer" } } });
+  const jobs = { a: { "runs-on": "bash", steps: [{ run: 'echo "name=${{ inputs.name }}" > "$KRUNTIME_OUTPUTS"' }] } };
+  const spec = { inputs: { name: {} }, jobs };
+  const on = { webhook: { if: "body.name", inputs: { name: "${{ body.name }}" } } };
+  await cluster.create(workflows, { metadata: { name: "hook", namespace }, spec: { ...spec, on } });
+  await cluster.create(workflows, { metadata: { name: "manual", namespace }, spec });
+  const data = { hook: btoa(`${secret}\n`), manual: btoa(secret), weak: "" };
+  await cluster.create(secrets, { metadata: { name: "webhook-secrets", namespace }, data });
+});
+afterAll(async () => {
+  await dispatcher.destroy();
+  await cluster.stop();
+});
+
+async function post(server: string, workflow: string, body: string, headers: Record<string, string>) {
+  const response = await request(address[server] + pathOf(workflow), { method: "POST", body, headers, dispatcher });
+  return { code: response.statusCode, ...JSON.parse(await response.body.text()) };
+}
+
+test.each(["url", "receiver.url"])(
+  "concurrent deliveries to the %s start one run, which gets the body as data",
+  async (server) => {
+    const name = `$(exit 1) \${{ run.name }} " é ${server}`;
+    const body = JSON.stringify({ name });
+    const headers =
+      server === "url" ? { authorization: `Bearer ${await cluster.token()}` } : signatureHeader(secret, body);
+    expect(await post(server, "hook", body, {})).toMatchObject({ code: 401 });
+    const results = await Promise.all([1, 2].map(() => post(server, "hook", body, headers)));
+    expect(results.map(({ code, result }) => `${code} ${result}`).sort()).toEqual(["200 Duplicate", "201 Started"]);
+    expect(await cluster.workflowFinished(results[0].workflowRun)).toMatchObject({
+      metadata: { labels: { [labels.trigger]: "webhook" } },
+      status: { jobs: { a: { steps: [{ outputs: { name } }] } } },
+    });
+  },
+);
+
+test.each([
+  [200, "on.webhook.if is false", "hook", "{}", secret],
+  [401, "signature does not match", "hook", "not JSON", "another secret"],
+  [400, "is not JSON", "hook", "not JSON", secret],
+  [404, "does not accept webhooks", "manual", "{}", secret],
+  [404, "is not set up for Workflow", "constructor", "{}", secret],
+  [503, "at least 16 characters", "weak", "{}", ""],
+])("the receiver responds with %i: %s", async (code, message, workflow, body, key) => {
+  const response = await post("receiver.url", workflow, body, signatureHeader(key, body));
+  expect(response).toMatchObject({ code, message: expect.stringContaining(message) });
+});
+
+/** Returns a function that sends a delivery to a separate receiver, in which no time passes. */
+function senderTo(client = cluster.client, clock = new VirtualClock()) {
+  const receive = createReceiver({ client, clock, logger, secretOf: async () => secret });
+  return (body: string, key = secret) =>
+    receive({ method: "POST", path: pathOf("hook"), body: Buffer.from(body), headers: signatureHeader(key, body) });
+}
+
+test("the rate is limited, and unsigned or repeated deliveries do not block new events", async () => {
+  const clock = new VirtualClock();
+  const send = senderTo(cluster.client, clock);
+  for (let n = 0; n <= 100; n++)
+    expect([await send("{}", "wrong"), await send("{}")]).toMatchObject([{ status: 401 }, { status: 200 }]);
+  expect(await send("{}")).toMatchObject({ status: 429, retryAfter: 1 });
+  expect(await send("[]")).toMatchObject({ status: 200 });
+  await clock.advance(100);
+  expect([await send("{}"), await send("{}")]).toMatchObject([{ status: 200 }, { status: 429 }]);
+});
+
+test("if the API server's response is lost, the sender is asked to repeat the delivery, which is then a duplicate", async () => {
+  const { transport } = cluster.client;
+  const lossy = createClient({
+    ...transport,
+    async request<T>(call: ApiRequest) {
+      const response = await transport.request<T>(call);
+      if (call.method === "POST") throw new TransportError("connection reset");
+      return response;
+    },
+  });
+  expect(await senderTo(lossy)('{"name":"lost"}')).toMatchObject({ status: 503 });
+  expect((await senderTo()('{"name":"lost"}')).body).toContain("Duplicate");
+});
+
+test.each([
+  ["local", {}, "a local cluster cannot issue tokens"],
+  ["audience", { audience: "vault" }, "does not allow the audience vault"],
+])("a job fails with an explanation if it cannot have its identity: %s", async (name, identity, message) => {
+  await cluster.create(
+    workflowRuns,
+    workflowRun(name, { a: { "runs-on": "bash", identity, steps: [{ run: "true" }] } }),
+  );
+  expect((await cluster.workflowFinished(name)).status?.jobs?.a?.steps?.[0]?.message).toContain(message);
+});

@@ -1,0 +1,28 @@
+/** Guarantee 8: a run keeps its scheduled time, and its Workflow reports how it ended. */
+import { workflowRuns, workflows } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import type { Rule } from "../rules/rule.ts";
+import { maxSkewMs, type World } from "../world.ts";
+import { onRunUpdate, ownerOf } from "./views.ts";
+
+export const scheduledTimeRule = (world: World): Rule => ({
+  change: onRunUpdate((flow) => {
+    const expected = ownerOf(world, flow)?.spec.scheduledTime;
+    if (expected === undefined) return;
+    const { metadata, spec } = flow;
+    world.check("a called run has its caller's scheduled time", spec.scheduledTime === expected, metadata.name, "");
+  }),
+});
+
+/** Lists the finished runs that their Workflows do not report yet. */
+export function unreportedResults(world: World): string[] {
+  return world.objects(workflowRuns).flatMap(({ metadata, spec, status }) => {
+    const workflow = world.object(workflows, spec.workflowRef?.name ?? "");
+    if (workflow === undefined || metadata.ownerReferences || !hasEnded(status?.phase)) return [];
+    const end = Date.parse(status?.completionTime ?? "");
+    if (end < Date.parse(workflow.metadata.creationTimestamp ?? "") + maxSkewMs) return [];
+    const { lastRun, lastSuccessTime } = workflow.status ?? {};
+    const reported = status?.phase === "Succeeded" ? lastSuccessTime : lastRun?.completionTime;
+    return Date.parse(reported ?? "") >= end ? [] : `the result of WorkflowRun ${metadata.name} is not reported`;
+  });
+}

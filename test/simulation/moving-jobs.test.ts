@@ -1,0 +1,235 @@
+/** Replaces the Pods of jobs and workspaces, with all components and the default timeouts in virtual time. */
+import { expect, test } from "vitest";
+import { findCondition } from "#api/conditions.ts";
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { labels } from "#api/labels.ts";
+import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
+import { parseArchive } from "#api/workspace-archive.ts";
+import { pendingRestore, pendingSave } from "#api/workspace-save.ts";
+import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
+import { sweepSavedWorkspaces } from "#runtime/agent/storage/archive-sweep.ts";
+import { only } from "#stores/streams.ts";
+import { calmWorld } from "./calm-world.ts";
+import { historyRules } from "./rules/history.ts";
+import { restoreRules } from "./rules/restores.ts";
+import { storeIn } from "./workloads/pools.ts";
+import { namespace } from "./world.ts";
+
+const minute = 60_000;
+const write = { name: "write", run: "sim file notes draft\nsim env COLOR green\nsim lasts 2000" };
+const read = { name: "read", if: "always()", run: 'sim output color "${COLOR}"' };
+const gate = { name: "gate", suspend: {} };
+const newImage = { template: { spec: { containers: [{ name: "runtime", image: "bash:6" }] } } };
+
+async function cluster(spec: Partial<RuntimeSpec> = {}) {
+  const calm = await calmWorld({ artifactStore: storeIn("artifacts"), saveWorkspaces: true, ...spec }, 10);
+  const { world } = calm;
+  const { user } = world;
+  const started: string[] = [];
+  world.addRules(historyRules(world, world.report), restoreRules(world, world.report), {
+    start: ({ request }) => void started.push(world.runOf(request.runUid)?.metadata.labels?.[labels.step] ?? "task"),
+  });
+  await user.of(persistentVolumeClaims).create({
+    metadata: { name: "artifacts", namespace },
+    spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
+  });
+  const job = () => world.object(workflowRuns, "ci")?.status?.jobs?.build;
+  const store = calm.node.storeOf("cluster", "artifacts").workspaces;
+  async function until(holds: () => unknown, stepMs = 100): Promise<void> {
+    for (let round = 0; round < 2000 && !holds(); round++) await calm.elapse(stepMs);
+    expect(holds(), JSON.stringify([job(), world.objects(persistentWorkspaces)])).toBeTruthy();
+  }
+  return {
+    ...calm,
+    started,
+    job,
+    until,
+    store,
+    workspace: () => world.objects(persistentWorkspaces)[0],
+    async start(steps: NonNullable<JobSpec["steps"]>, more: Partial<JobSpec> = {}) {
+      await user.of(workflowRuns).create({
+        metadata: { name: "ci", namespace },
+        spec: { jobs: { build: { "runs-on": "bash", steps, ...more } } },
+      });
+      await until(() => started.length > 0);
+    },
+    act: (action: string) =>
+      user
+        .of(workflowActions)
+        .create({ metadata: { generateName: "a-", namespace }, spec: { workflowRef: { name: "ci" }, action } }),
+    change: (change: object) => user.of(runtimes).patch({ name: "bash", namespace }, { spec: change }),
+    deletePods: (options = {}) =>
+      Promise.all(calm.pods().map(({ metadata }) => user.of(pods).delete(metadata, options))),
+    condition: (type: string) => findCondition(world.object(runtimes, "bash")?.status?.conditions, type),
+    sweep: () =>
+      sweepSavedWorkspaces({ client: user, clock: world.clock, namespace }, store, 0, new AbortController().signal),
+    async ended() {
+      await until(() => job()?.completionTime, 2000);
+      return job();
+    },
+    async expectToContinue(phase = "Succeeded") {
+      expect(await this.ended()).toMatchObject({ phase, attempt: 1 });
+      expect([started, job()?.steps?.at(-1)?.outputs]).toEqual([["write", "read"], { color: "green" }]);
+    },
+  };
+}
+
+test.each([
+  ["a rollout", newImage],
+  ["a scale-down", { replicas: 0 }],
+])("%s waits for a long step and the rest of its job, and the Runtime is ready meanwhile", async (_, change) => {
+  using calm = await cluster({ saveWorkspaces: false });
+  await calm.start([{ ...write, run: `${write.run}\nsim lasts ${12 * minute}` }, read]);
+  await calm.change(change);
+  await calm.elapse(10_000);
+  expect(calm.condition("Ready")?.status).toBe("True");
+  const [, deadline = ""] =
+    /held by Run ci-build-write\S* until (\S+)/.exec(calm.condition("Progressing")?.message ?? "") ?? [];
+  expect(Math.round((Date.parse(deadline) - calm.world.clock.now()) / minute)).toBe(360);
+  await calm.expectToContinue();
+  await calm.until(() => calm.condition("Progressing")?.status === "False");
+});
+
+test("a job moves when the rollout has waited long enough, and reports the change of image", async () => {
+  using calm = await cluster({ drain: { timeout: "10s" }, rollout: { waitTimeout: "30s" } });
+  await calm.start([write, gate, read]);
+  await calm.change(newImage);
+  await calm.elapse(25_000);
+  expect(calm.job()?.moves).toBeUndefined();
+  await calm.elapse(10_000);
+  await calm.act("Resume");
+  await calm.expectToContinue();
+  expect(calm.job()?.moves).toMatchObject([{ reason: "PodDeletion", previousImage: "bash:5" }]);
+});
+
+test("saveWorkspaces adds no API write to a job that does not move", async () => {
+  async function writes(saveWorkspaces: boolean): Promise<string[]> {
+    using calm = await cluster({ saveWorkspaces });
+    await calm.elapse(2000);
+    const changes: string[] = [];
+    calm.world.addRules({ change: ({ type, resource }) => void changes.push(`${type} ${resource}`) });
+    await calm.start([write, read]);
+    await calm.expectToContinue();
+    expect(await calm.store.list()).toEqual([]);
+    return changes.sort();
+  }
+  expect(await writes(true)).toEqual(await writes(false));
+});
+
+test.each([
+  ["Resume", "Succeeded"],
+  ["Stop", "Cancelled"],
+])("a job at a gate lets its Runtime scale to zero, and has its files after a %s", async (action, phase) => {
+  using calm = await cluster({ autoscaling: { minReplicas: 0, maxReplicas: 1, idleTimeout: "5s" } });
+  await calm.start([write, gate, read]);
+  await calm.elapse(9 * minute);
+  expect(calm.pods()).toHaveLength(1);
+  await calm.elapse(2 * minute);
+  expect([calm.pods(), calm.workspace(), calm.job()?.phase]).toEqual([[], undefined, "Suspended"]);
+  await calm.sweep();
+  await calm.act(action);
+  await calm.expectToContinue(phase);
+  await calm.sweep();
+  expect(await calm.store.list()).toEqual([]);
+});
+
+test("a job that cannot be saved at its gate stays, says why, and continues on its Pod", async () => {
+  using calm = await cluster();
+  await calm.start([write, gate, read]);
+  calm.node.breakStore(60 * minute);
+  await calm.until(() => calm.job()?.cannotMove, 5000);
+  await calm.act("Resume");
+  await calm.expectToContinue();
+  expect([calm.job()?.moves, calm.workspace()?.spec.save]).toEqual([undefined, undefined]);
+});
+
+test("a step moves between two of its attempts", async () => {
+  using calm = await cluster();
+  await calm.start([{ ...write, run: `${write.run}\nsim fails-until 2`, retry: { attempts: 2 } }, read]);
+  await calm.deletePods();
+  expect(await calm.ended()).toMatchObject({ phase: "Succeeded", moves: [{ reason: "PodDeletion" }] });
+  expect(calm.started).toEqual(["write", "write", "read"]);
+});
+
+/** Leaves a job in a save or a restore that is waiting for the store. */
+async function during(transfer: string) {
+  const calm = await cluster();
+  await calm.start([write, gate, read]);
+  if (transfer === "save") calm.node.breakStore(2 * minute);
+  await calm.deletePods();
+  await calm.until(() => calm.job()?.phase === "Suspended" && (transfer === "save" || calm.job()?.savedFiles));
+  calm.node.breakStore(2 * minute);
+  await calm.act("Resume");
+  await calm.elapse(3000);
+  const workspace = calm.workspace() ?? expect.unreachable();
+  expect(transfer === "save" ? pendingSave(workspace.status) : pendingRestore(workspace)).toBeDefined();
+  expect(calm.job()?.reason).toBe("WorkspaceInTransfer");
+  return calm;
+}
+
+test.each([
+  ["controllers", "save"],
+  ["controllers", "restore"],
+  ["agent", "restore"],
+])("a job continues after an outage of the store and a crash of the %s during its %s", async (kind, transfer) => {
+  using calm = await during(transfer);
+  const victims = [...calm.world.lives].filter((life) => life.kind === kind);
+  expect(victims).toHaveLength(1);
+  victims[0]?.end();
+  await calm.expectToContinue();
+});
+
+test("a job whose new Pod is lost during the restore uses another Pod", async () => {
+  using calm = await during("restore");
+  await calm.deletePods({ gracePeriodSeconds: 0 });
+  await calm.expectToContinue();
+});
+
+test("a job whose Pod is lost during the save fails with that reason", async () => {
+  using calm = await during("save");
+  await calm.deletePods({ gracePeriodSeconds: 0 });
+  expect(await calm.ended()).toMatchObject({
+    reason: "WorkspaceLost",
+    message: expect.stringContaining("before the save had finished"),
+  });
+  expect(calm.started).toEqual(["write"]);
+});
+
+test.each(["missing", "empty"])("no step starts if the archive is %s", async (damage) => {
+  using calm = await during("restore");
+  const { name } = parseArchive(calm.workspace()?.spec.restoreFrom?.archive ?? "");
+  calm.node.breakStore(0);
+  await (damage === "missing"
+    ? calm.store.delete([name])
+    : calm.store.put(name, only(Buffer.alloc(1024)), { maxBytes: 1024 }));
+  expect(await calm.ended()).toMatchObject({
+    reason: "WorkspaceLost",
+    message: expect.stringContaining("could not be restored"),
+  });
+  expect(calm.started).toEqual(["write"]);
+});
+
+test("a rollout saves a user's workspace, which is lost and can be restored as a new workspace", async () => {
+  using calm = await cluster();
+  const { world } = calm;
+  async function use(name: string, spec: object): Promise<void> {
+    const metadata = { name, namespace };
+    await world.user.of(persistentWorkspaces).create({ metadata, spec: { runtime: "bash", ...spec } });
+    await world.user.of(runs).create({
+      metadata,
+      spec: { runtime: "bash", workspace: { name }, source: { inline: `sim file ${name} text` } },
+    });
+    await calm.until(() => world.object(runs, name)?.status?.phase === "Succeeded");
+  }
+  const history = (name: string) =>
+    world.object(persistentWorkspaces, name)?.status?.history?.map(({ event }) => event);
+  await use("old", { cleanupPolicy: "Retain" });
+  calm.node.breakStore(90_000);
+  await calm.change(newImage);
+  await calm.until(() => calm.workspace()?.status?.phase === "Lost", 1000);
+  await calm.sweep();
+  await use("new", { restoreFrom: { name: "old", archive: calm.workspace()?.status?.save?.archive } });
+  expect(history("old")).toEqual(["BIND", "SAVE_NEEDED", "SAVE_FAILED", "SAVE_NEEDED", "SAVED", "LOSE"]);
+  expect(history("new")).toEqual(["BIND", "RESTORED"]);
+});

@@ -1,0 +1,54 @@
+import type { BlockTest } from "../blocks.ts";
+import { apply, bashRuntime } from "./manifests.ts";
+
+const page = "docs/concepts/saved-workspaces.md";
+const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } };
+
+const workspace = (name: string) =>
+  apply({
+    apiVersion: "kruntimes.io/v1alpha1",
+    kind: "PersistentWorkspace",
+    metadata: { name },
+    spec: { runtime: "bash" },
+  });
+
+const saved = (name: string) => `${workspace(name)}
+  kubectl patch persistentworkspace ${name} --type merge -p '{"spec": {"save": true}}'
+  kubectl wait persistentworkspace/${name} --for=condition=Saved --timeout=2m
+`;
+
+export const workspaces: readonly BlockTest[] = [
+  {
+    page,
+    contains: "saveWorkspaces",
+    replace: { bash: "saving" },
+    script: (block) =>
+      apply({
+        ...bashRuntime,
+        metadata: { name: "saving" },
+        spec: { ...bashRuntime.spec, replicas: 0, artifactStore },
+      }) + block,
+    output: "...saving patched",
+  },
+  {
+    page,
+    contains: "krt workspace restore",
+    replace: { cache: "by-krt", "$ ": "" },
+    script: (block) => saved("by-krt") + block.split("\n", 1).join(),
+    output: "Restored workspace by-krt as by-krt-2",
+  },
+  {
+    page,
+    contains: "restoreFrom",
+    replace: { cache: "by-kubectl" },
+    script: (block) => saved("by-kubectl") + block,
+    output: "...by-kubectl-3 condition met",
+  },
+  {
+    page,
+    contains: "condition=Saved",
+    replace: { cache: "to-save" },
+    script: (block) => workspace("to-save") + block,
+    output: "...to-save condition met",
+  },
+];

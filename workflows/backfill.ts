@@ -1,0 +1,92 @@
+/** Decides which runs a backfill starts. This module is pure. Times are in milliseconds since the epoch. */
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
+import { labelValue, scheduledRunName } from "#api/names.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { jsonEqual } from "#util/json.ts";
+import { parseTime } from "#util/time.ts";
+import type { Schedule } from "./plain/triggers.ts";
+import { dueTime, localTime, nextTime } from "./schedule.ts";
+import { type Entry, handledUntil, runName, runSpec } from "./scheduled-run.ts";
+
+const day = 86_400_000;
+
+/** Yields the past times from `from` to `to`, inclusive. Each bound is an RFC 3339 time, or a date in the entry's time zone. */
+export function* timesBetween(
+  schedule: Schedule,
+  from: string,
+  to: string | undefined,
+  now: number,
+): Generator<number> {
+  const first = parseTime(from) ?? startOfDay(schedule, Date.parse(from));
+  const last = to === undefined ? now : (parseTime(to) ?? startOfDay(schedule, Date.parse(to) + day) - 1);
+  let time = nextTime(schedule, first - 1);
+  for (; time !== undefined && time <= Math.min(last, now); time = nextTime(schedule, time)) yield time;
+}
+
+/** Converts midnight in UTC to the start of the same date in the entry's time zone. */
+function startOfDay(schedule: Schedule, midnight: number): number {
+  const date = new Date(midnight);
+  const cron = `0 0 ${date.getUTCDate()} ${date.getUTCMonth() + 1} *`;
+  return nextTime({ ...schedule, cron }, midnight - day) ?? midnight;
+}
+
+/** What a backfill does about one scheduled time. */
+export interface BackfillItem {
+  readonly scheduledTime: string;
+  /** A time is `due` if the controller is still going to start its run. */
+  readonly state: "missing" | "active" | "succeeded" | "due";
+  /** The run to create if the state is `missing`, and otherwise the run that makes a new run unnecessary. */
+  readonly run: New<WorkflowRun>;
+}
+
+/**
+ * @param runs the Workflow's top-level runs in the cluster and in the archive
+ * @param options `rerun` also repeats the times that have succeeded
+ */
+export function planBackfill(
+  entry: Entry,
+  times: readonly number[],
+  runs: readonly WorkflowRun[],
+  { now, rerun = false }: { readonly now: number; readonly rerun?: boolean | undefined },
+): BackfillItem[] {
+  const due = entry.spec.suspend ? undefined : dueTime(entry.spec, handledUntil(entry), now);
+  // The runs of release 0.2.0 have their time only in their name.
+  const byTime = Map.groupBy(runs, ({ metadata, spec }) => parseTime(spec.scheduledTime) ?? metadata.name);
+  const names = new Set(runs.map(({ metadata }) => metadata.name));
+  return times.map((time): BackfillItem => {
+    const scheduledTime = localTime(entry.spec, time);
+    const run = backfillRun(entry, time, names);
+    const earlier = [
+      ...(byTime.get(time) ?? []).filter((other) => isSameWork(run, other)),
+      ...(byTime.get(runName(entry, time)) ?? []),
+    ];
+    const active = earlier.find(({ status }) => !hasEnded(status?.phase));
+    if (active) return { scheduledTime, state: "active", run: active };
+    const success = earlier.find(({ status }) => status?.phase === "Succeeded");
+    if (success && !rerun) return { scheduledTime, state: "succeeded", run: success };
+    return { scheduledTime, state: time === due ? "due" : "missing", run };
+  });
+}
+
+const entryIdOf = ({ metadata }: New<WorkflowRun>): string | undefined =>
+  metadata.labels?.[labels.scheduleId] ?? metadata.labels?.[labels.backfill];
+
+/** An entry's inputs change when it is edited, and its ID can change when its Workflow is created again. */
+const isSameWork = (run: New<WorkflowRun>, other: WorkflowRun): boolean =>
+  entryIdOf(run) === entryIdOf(other) || jsonEqual(run.spec.inputs ?? {}, other.spec.inputs ?? {});
+
+/**
+ * Concurrent backfills choose the same name, so they share the run. The run lacks the labels of a scheduled run, so the entry's
+ * policy and history limits ignore it.
+ */
+function backfillRun(entry: Entry, time: number, usedNames: ReadonlySet<string>): New<WorkflowRun> {
+  const { name: workflow, namespace = "" } = entry.workflow.metadata;
+  const { id } = entry.status;
+  const runLabels = { [labels.workflow]: labelValue(workflow), [labels.backfill]: id };
+  for (let repetition = 0; ; repetition++) {
+    const name = scheduledRunName(workflow, `backfill/${id}/${repetition}`, time);
+    if (!usedNames.has(name)) return { metadata: { name, namespace, labels: runLabels }, spec: runSpec(entry, time) };
+  }
+}
