@@ -29,6 +29,9 @@ const Selector = () =>
     }),
   );
 
+const OutputParameters = (description: string) =>
+  Type.Optional(MapOf(Type.String({ maxLength: 8192 }), { description, maxProperties: 64 }));
+
 export const WorkflowActionSpec = Type.Object(
   {
     workflowRef: Type.Object(
@@ -60,12 +63,7 @@ export const WorkflowActionSpec = Type.Object(
       Type.Object(
         {
           nodeFieldSelector: Selector(),
-          outputParameters: Type.Optional(
-            MapOf(Type.String({ maxLength: 8192 }), {
-              description: "Values for the outputs of the gate, by name.",
-              maxProperties: 64,
-            }),
-          ),
+          outputParameters: OutputParameters("Values for the outputs of the gate, by name."),
         },
         {
           description: "Parameters for the `Resume` action.",
@@ -127,6 +125,22 @@ export const WorkflowActionSpec = Type.Object(
             },
           ],
         },
+      ),
+    ),
+    skip: Type.Optional(
+      Type.Object(
+        {
+          nodeFieldSelector: Type.String({
+            description: "Field selector that matches failed or cancelled jobs, for example `name=test.2`.",
+            minLength: 1,
+            maxLength: 1024,
+          }),
+          outputParameters: OutputParameters("Values for the outputs of each skipped job, by name."),
+          message: Type.Optional(
+            Type.String({ description: "Human-readable explanation of why the jobs are skipped.", maxLength: 1024 }),
+          ),
+        },
+        { description: "Parameters for the `Skip` action, which requires permission to create WorkflowRuns." },
       ),
     ),
     requester: Type.Optional(

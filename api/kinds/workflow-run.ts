@@ -111,12 +111,11 @@ const message = () =>
  * Marks a failure that `continue-on-error` tolerates. The phase corresponds to GitHub's outcome, and the phase together with this
  * flag corresponds to GitHub's conclusion.
  */
-const continued = (what: string, group: string) =>
-  Type.Optional(
-    Type.Boolean({
-      description: `True if the ${what} failed, but continue-on-error prevents it from failing the ${group}.`,
-    }),
-  );
+const continued = Type.Optional(
+  Type.Boolean({
+    description: "True if the step failed, but continue-on-error prevents it from failing the job.",
+  }),
+);
 
 const verifiedUser = (what: string) =>
   Type.Optional(
@@ -148,7 +147,7 @@ const nestedStep = {
   ),
   runName: Type.Optional(Type.String({ description: "Name of the step's Run.", maxLength: 253 })),
   exitCode: Type.Optional(Type.Integer({ description: "Exit code of the program." })),
-  continued: continued("step", "job"),
+  continued,
   outputs: Values("Values that the step wrote to `$KRUNTIME_OUTPUTS`, whether or not it succeeded."),
   reason: reason(),
   message: message(),
@@ -270,6 +269,16 @@ export const JobStatus = Type.Object({
             maxLength: 253,
           }),
         ),
+        call: Type.Optional(
+          Type.Object(
+            {
+              name: Type.String({ description: "Name of the child WorkflowRun.", maxLength: 63 }),
+              failedItems: Type.Optional(Type.Boolean({ description: "True if the Retry set `failedItems`." })),
+              fromFailedStep: Type.Optional(Type.Boolean({ description: "True if the Retry set `fromFailedStep`." })),
+            },
+            { description: "The earlier child WorkflowRun that this attempt continues, with its successful jobs." },
+          ),
+        ),
         batch: Type.Optional(
           Type.Object(
             {
@@ -309,7 +318,12 @@ export const JobStatus = Type.Object({
   startTime: Type.Optional(Time("Time at which the job started.")),
   ...cleanupTimes("the job was asked to stop"),
   completionTime: Type.Optional(Time("Time at which the job finished.")),
-  continued: continued("job", "run"),
+  continued: Type.Optional(
+    Type.Boolean({
+      description: "True if the job failed, but continue-on-error or a Skip action prevents it from failing the run.",
+    }),
+  ),
+  skippedBy: verifiedUser("skipped the job with a Skip action"),
   noRetry: Type.Optional(
     Type.Boolean({
       description:
@@ -393,8 +407,13 @@ const ActionHistoryEntry = Type.Object({
   action: Type.String({ description: "Action that was applied.", maxLength: 63 }),
   user: verifiedUser("created the WorkflowAction"),
   at: Time("Time at which the WorkflowAction was applied."),
-  attempt: Type.Integer({ description: "Attempt of the run. For a Retry, this is the new attempt.", minimum: 1 }),
+  attempt: Type.Integer({
+    description: "Attempt of the run. For a Retry or a Skip, this is the new attempt.",
+    minimum: 1,
+  }),
   gates: Type.Optional(Type.String({ description: "Gates that were approved or rejected.", maxLength: 512 })),
+  jobs: Type.Optional(Type.String({ description: "Jobs that a Skip action skipped.", maxLength: 512 })),
+  suppliedOutputs: Type.Optional(Type.Boolean({ description: "True if a Skip action supplied outputs." })),
   fromFailedStep: Type.Optional(Type.Boolean({ description: "True if a Retry continued a job from its failed step." })),
   changedInputs: Type.Optional(Type.Boolean({ description: "True if a Retry changed the value of an input." })),
 });
@@ -459,7 +478,10 @@ export const WorkflowRunStatus = Type.Object(
       Type.Boolean({ description: "True if the run is suspended, so that nothing new starts." }),
     ),
     attempt: Type.Optional(
-      Type.Integer({ description: "Number of the current attempt. Each Retry increments it.", minimum: 1 }),
+      Type.Integer({ description: "Number of the current attempt. Each Retry or Skip increments it.", minimum: 1 }),
+    ),
+    callerAttempt: Type.Optional(
+      Type.Integer({ description: "Attempt of the calling job that last continued this child run.", minimum: 1 }),
     ),
     inputs: Type.Optional(
       Opaque({
@@ -504,7 +526,7 @@ export const WorkflowRunStatus = Type.Object(
     inputsChangedBy: Type.Optional(
       AtomicList(Type.String({ maxLength: maxIdentityLength }), {
         description:
-          "Users who have changed an input with a Retry. `<unknown>` represents users who were not recorded.",
+          "Users who have changed an input with a Retry, or supplied outputs with a Skip. `<unknown>` represents users who were not recorded.",
         maxItems: maxInputAuthors + 1,
       }),
     ),
