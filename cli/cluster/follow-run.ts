@@ -1,10 +1,10 @@
 import type { Run } from "#api/kinds/run.ts";
+import { adviceFor } from "#api/reason-advice.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { fromStart } from "#sdk/logs/logs.ts";
 import { cancelRun, waitForRun } from "#sdk/runs/runs.ts";
 import { printable } from "#sdk/text.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { adviceFor } from "../advice/reason-advice.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { ClusterContext } from "./context.ts";

@@ -3,12 +3,12 @@ import { rollbackTarget } from "#api/functions.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Condition, KubeObject } from "#api/meta.ts";
+import { adviceFor } from "#api/reason-advice.ts";
 import { lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { outgoingTransitions } from "#machines/lib/reach.ts";
 import { formatDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
-import { adviceFor } from "../advice/reason-advice.ts";
 import { historyLines, pathLine } from "./history.ts";
 
 /** The status fields that the kruntimes kinds have in common. */

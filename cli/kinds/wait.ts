@@ -1,11 +1,11 @@
 import { findCondition, isTrue } from "#api/conditions.ts";
 import type { Run } from "#api/kinds/run.ts";
+import { adviceFor } from "#api/reason-advice.ts";
 import { isTerminal } from "#api/runs.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { waitUntil } from "#sdk/cluster/watch.ts";
 import { formatDuration } from "#util/duration.ts";
-import { adviceFor } from "../advice/reason-advice.ts";
 import { withArchiveNotice } from "../cluster/archive-notice.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { endOf } from "../cluster/run-end.ts";

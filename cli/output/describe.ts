@@ -1,10 +1,10 @@
 /** The parts of `krt describe` that all kinds share. */
 import type { KindRecord } from "#api/kind-records.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { adviceFor } from "#api/reason-advice.ts";
 import type { Event } from "#kube/builtin.ts";
 import { age } from "#kube/human-duration.ts";
 import { printable } from "#sdk/text.ts";
-import { adviceFor } from "../advice/reason-advice.ts";
 import type { Explained } from "../explain/state.ts";
 import { labelPairs, readerOf } from "./format.ts";
 import { tableLines } from "./table.ts";

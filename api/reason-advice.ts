@@ -1,6 +1,6 @@
-import { labels } from "#api/labels.ts";
-import type { KubeObject } from "#api/meta.ts";
-import { type Reason, reasons } from "#api/reasons.ts";
+import { labels } from "./labels.ts";
+import type { KubeObject } from "./meta.ts";
+import { type Reason, reasons } from "./reasons.ts";
 
 /**
  * Returns the advice for a reason, or undefined for an unknown reason.

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { labels } from "#api/labels.ts";
-import type { KubeObject } from "#api/meta.ts";
+import { labels } from "./labels.ts";
+import type { KubeObject } from "./meta.ts";
 import { adviceFor } from "./reason-advice.ts";
 
 const objectOf = (kind: string, metadata: object = {}) =>
