@@ -2,7 +2,9 @@
  * One record for each kind. Components derive their lists of kinds from these records. The schemas are added in `crd/kinds.ts`, so
  * that `krt` can read the records without loading the schema library.
  */
+
 import { batchEntry } from "./batches.ts";
+import { inputArtifacts } from "./input-artifacts.ts";
 import type { ArtifactRef } from "./kinds/artifact-ref.ts";
 import type { Items } from "./kinds/chunk.ts";
 import type { RunSpec } from "./kinds/run.ts";
@@ -341,8 +343,12 @@ const workflowRun = defineKind({
   submitter: "creator",
   gatewayVerbs: ["get", "list", "create", "delete"],
   inConsole: true,
-  storedReferences: ({ status }) => ({
-    artifacts: Object.values(status?.jobs ?? {}).flatMap((job) => Object.values(job.artifacts ?? {})),
+  storedReferences: ({ spec, status }) => ({
+    // The run's artifact outputs are among the artifacts of its jobs.
+    artifacts: [
+      ...[spec.inputs, status?.inputs].flatMap(inputArtifacts).map(([, ref]) => ref),
+      ...Object.values(status?.jobs ?? {}).flatMap((job) => Object.values(job.artifacts ?? {})),
+    ],
   }),
 });
 

@@ -5,7 +5,9 @@
  * An upload is addressed by its digest and is sent in parts, because neither the API server nor the gateway forwards a large or slow
  * request. Every request is idempotent, and any agent of the Runtime can handle it.
  */
+
 import { type Static, Type } from "@sinclair/typebox";
+import { ArtifactRef } from "./kinds/artifact-ref.ts";
 
 export const uploadsGroup = "uploads.kruntimes.io";
 export const uploadsVersion = "v1alpha1";
@@ -79,5 +81,14 @@ export const UploadResponse = Type.Object({
     description: "Offset of the part to send next. It equals `sizeBytes` when the content is stored and verified.",
     minimum: 0,
   }),
+  stored: Type.Optional(
+    Type.Object(
+      { driver: ArtifactRef.properties.driver, location: ArtifactRef.properties.location },
+      {
+        description:
+          "Where the content is, for an artifact reference. Only set if the request has no `part` and the content is stored.",
+      },
+    ),
+  ),
 });
 export type UploadResponse = Static<typeof UploadResponse>;

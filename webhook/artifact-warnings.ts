@@ -1,5 +1,6 @@
 import { builtinInfo } from "#workflows/built-in-actions.ts";
-import { type JobPlan, runsOnOf, type StepPlan, stepsOf, type WorkflowPlan } from "#workflows/plan.ts";
+import { artifactsUsedBy, type JobPlan, runsOnOf, type StepPlan, stepsOf, type WorkflowPlan } from "#workflows/plan.ts";
+import { isFromJob } from "#workflows/references.ts";
 import type { Lookups } from "./lookups.ts";
 
 /**
@@ -26,7 +27,10 @@ export async function artifactWarnings(
 
 function jobsWithArtifacts(plan: WorkflowPlan): JobPlan[] {
   const jobs = [...plan.jobs.values()];
-  const producers = new Set(jobs.flatMap(stepsOf).flatMap(({ artifacts }) => artifacts.map(({ job }) => job)));
+  const used = jobs.flatMap(artifactsUsedBy).map(([, source]) => source);
+  const producers = new Set(
+    [...used.filter(isFromJob), ...(plan.artifactOutputs?.values() ?? [])].map(({ job }) => job),
+  );
   return jobs.filter((job) => producers.has(job.id) || stepsOf(job).some(usesArtifacts));
 }
 

@@ -1,10 +1,12 @@
 /** Assembles admission from the checks of the core and the add-ons. */
+
 import type { Kind } from "#api/crd/kinds.ts";
 import { validateCreate, validateUpdate } from "#api/validation/index.ts";
 import { checkBatch, checkChunkOwner } from "./batch.ts";
 import { type Check, onCreate, type Review, type ReviewDeps } from "./check.ts";
 import { checkDedicatedWorkspace } from "./dedicated-workspace.ts";
 import { checkFunction, checkNameClash, checkReplicaOwner } from "./function.ts";
+import { checkRetryArtifacts, checkRunArtifacts } from "./input-artifacts.ts";
 import { checkRestored } from "./restored.ts";
 import { checkRuntime } from "./run-runtime.ts";
 import { checkRestore, checkSave } from "./saved-workspace.ts";
@@ -24,8 +26,8 @@ const checks: Partial<Record<Kind, Check<never>>> = {
     (request.operation === "UPDATE" ? checkSave : onCreate(checkDedicatedWorkspace, checkRestore))(request, deps),
   Workflow: checkWorkflow,
   Action: checkAction,
-  WorkflowRun: onCreate(checkWorkflowRun),
-  WorkflowAction: onCreate(checkWorkflowAction),
+  WorkflowRun: onCreate(checkRunArtifacts, checkWorkflowRun),
+  WorkflowAction: onCreate(checkRetryArtifacts, checkWorkflowAction),
 };
 
 /** Decides a request. The object itself is validated first, because an invalid object needs no lookups. */

@@ -1,3 +1,4 @@
+import { inputArtifacts } from "#api/input-artifacts.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { snapshotName } from "#api/names.ts";
@@ -33,7 +34,8 @@ export const checkWorkflowAction: Check<WorkflowAction> = async (request, { look
       return `no started top-level WorkflowRun ${workflowRef.name} was found, so setting spec.retry.inputs`;
     // Even an input's default is a change, because a given value overrides the run's event.
     const changed = Object.keys(inputs).filter((name) => !jsonEqual(inputs[name], givenInputs(target.run)[name]));
-    const [name] = codeInputs(target.snapshot, changed);
+    const artifacts = new Map(inputArtifacts(inputs));
+    const [name = changed.find((each) => artifacts.has(each))] = codeInputs(target.snapshot, changed);
     return name && `spec.retry.inputs.${name} can select code or a cache scope, so changing it`;
   });
 };

@@ -7,13 +7,13 @@ import { describeStore, storeLocations } from "#api/store-location.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { listOf } from "./field-error.ts";
 import { instanceKey } from "./matrix.ts";
-import { chainOf, type JobPlan, runsOnOf, stepsOf } from "./plan.ts";
-import { type ArtifactReference, checkArtifactName, fitsPattern } from "./references.ts";
+import { chainOf, type JobPlan, type RunValues, runsOnOf, stepsOf } from "./plan.ts";
+import { type ArtifactSource, checkArtifactName, fitsPattern, isFromJob } from "./references.ts";
 import { memberOf } from "./values.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>> | undefined;
 
-interface ArtifactFailure {
+export interface ArtifactFailure {
   readonly ok: false;
   readonly reason: "ArtifactMissing" | "ArtifactAmbiguous" | "ExpressionFailed";
   readonly message: string;
@@ -63,11 +63,17 @@ export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues
  * skipped job.
  */
 export function resolveReference(
-  { job: producer, name: template, isPattern, path }: ArtifactReference,
+  source: ArtifactSource,
   step: string,
   jobs: Jobs,
   values: ContextValues,
 ): RunArtifactInput[] | ArtifactFailure {
+  if (!isFromJob(source)) {
+    // An optional input that was omitted is an empty string.
+    const ref = memberOf(values.inputs as RunValues["inputs"], source.input);
+    return typeof ref === "object" ? [{ ref, path: source.path }] : [];
+  }
+  const { job: producer, name: template, isPattern, path } = source;
   const known = evaluateTemplate(template, values);
   const wrong = known.ok ? checkArtifactName(known.value)?.message : known.message;
   if (!known.ok || wrong !== undefined)
@@ -158,7 +164,9 @@ export function checkStores(
   inputs: Iterable<readonly RunArtifactInput[]> = [],
 ): { readonly reason: "ArtifactStoreMismatch"; readonly message: string } | undefined {
   if (consumer === undefined) return undefined;
-  const producers = new Set(stepsOf(job).flatMap((step) => step.artifacts.map((artifact) => artifact.job)));
+  const producers = new Set(
+    stepsOf(job).flatMap((step) => step.artifacts.filter(isFromJob).map((artifact) => artifact.job)),
+  );
   for (const id of producers) {
     const from = jobs.get(id);
     // A job with a container may have run on either of two Runtimes, so only its artifacts show the store.

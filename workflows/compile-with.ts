@@ -10,6 +10,7 @@ import { convertInput, type InputPlan } from "./inputs.ts";
  * @param inputs the template's declared inputs, or undefined if they are not checked
  * @param used the template, for messages, such as `Action "lint"`
  * @param path the path of the job or step
+ * @param artifacts the names of the values that are compiled as artifacts instead
  */
 export function compileWith(
   values: Readonly<Record<string, unknown>> | undefined,
@@ -17,10 +18,12 @@ export function compileWith(
   used: string,
   scope: Scope,
   path: string,
+  artifacts: readonly string[] = [],
 ): { with: Map<string, Template>; errors: FieldError[] } {
   const compiled = new Map<string, Template>();
   const errors: FieldError[] = [];
   for (const [name, value] of Object.entries(values ?? {})) {
+    if (artifacts.includes(name)) continue;
     const at = under(path, "with", name);
     const declared = inputs?.get(name);
     if (inputs !== undefined && declared === undefined) {

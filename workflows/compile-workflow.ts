@@ -15,6 +15,7 @@ import { following } from "./follow-uses.ts";
 import { buildGraph } from "./graph.ts";
 import { checkIdentifiers } from "./identifiers.ts";
 import { compileInputs } from "./inputs.ts";
+import { compileArtifactOutputs } from "./passed-artifacts.ts";
 import { plainJobs } from "./plain/jobs.ts";
 import { plainTriggers } from "./plain/triggers.ts";
 import { type Compiled, gateOf, type JobPlan, type StepPlan, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
@@ -99,7 +100,8 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
     ...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(where.path, "on", "schedule", at))),
   );
   if (on.webhook) compileWebhook(on.webhook, inputs, where.path, errors);
-  const context = { jobs, graph, inputs: inputNames, variables: [...env.keys()], uses, where };
+  const artifactInputs = inputNames.filter((name) => inputs.get(name)?.type === "artifact");
+  const context = { jobs, graph, inputs: inputNames, artifactInputs, variables: [...env.keys()], uses, where };
   const plans = new Map<string, JobPlan>();
   for (const id of graph.order) {
     const job = jobs[id];
@@ -114,6 +116,12 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
     under(where.path, "outputs"),
   );
   errors.push(...outputErrors);
+  const artifactOutputs = compileArtifactOutputs(on.artifactOutputs, {
+    sources: context,
+    scope: scopes.outputs,
+    path: under(where.path, "outputs"),
+    errors,
+  });
   const count = [...plans.values()].reduce((sum, plan) => sum + expressionsOf(plan), 0);
   if (count > limits.expressionsInWorkflow) {
     const message = `there are ${count} expressions, but the limit is ${limits.expressionsInWorkflow}`;
@@ -121,7 +129,10 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
   }
   return errors.length > 0
     ? { ok: false, errors }
-    : withStepLimit({ ok: true, plan: { order: graph.order, jobs: plans, env, inputs, outputs, ...head } }, path);
+    : withStepLimit(
+        { ok: true, plan: { order: graph.order, jobs: plans, env, inputs, outputs, artifactOutputs, ...head } },
+        path,
+      );
 }
 
 /** Compiles the fields that apply to the whole run. */

@@ -3,7 +3,16 @@
 import type { Condition, Expression, Template } from "./expressions/compile.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
 import { jobKind } from "./jobs/kinds.ts";
-import { type EnvPlan, type Flag, type JobPlan, type StepPlan, stepsOf, type WorkflowPlan } from "./plan.ts";
+import {
+  artifactsUsedBy,
+  type EnvPlan,
+  type Flag,
+  type JobPlan,
+  type StepPlan,
+  stepsOf,
+  type WorkflowPlan,
+} from "./plan.ts";
+import { isFromJob } from "./references.ts";
 import { stepKind } from "./steps/kinds.ts";
 
 /**
@@ -12,16 +21,18 @@ import { stepKind } from "./steps/kinds.ts";
 export function usesInputs(plan: Pick<WorkflowPlan, "env">, job: JobPlan, names: ReadonlySet<string>): boolean {
   // Any step of a GitHub job can read the inputs from the event file.
   if (job.github !== undefined) return names.size > 0;
+  if (artifactsUsedBy(job).some(([, source]) => !isFromJob(source) && names.has(source.input))) return true;
   const inherited = jobKind(job.work).inheritsEnv ? inEnv(plan.env) : [];
   return anyUses([...inherited, ...inJob(job)], names);
 }
 
 /** Whether the outputs of the workflow use one of these inputs. */
 export function outputsUseInputs(
-  { outputs, github }: Pick<WorkflowPlan, "outputs" | "github">,
+  { outputs, artifactOutputs, github }: Pick<WorkflowPlan, "outputs" | "artifactOutputs" | "github">,
   names: ReadonlySet<string>,
 ): boolean {
-  return github !== undefined || anyUses(inEnv(outputs), names);
+  const inNames = [...(artifactOutputs?.values() ?? [])].flatMap(({ name }) => name.expressions);
+  return github !== undefined || anyUses([...inEnv(outputs), ...inNames], names);
 }
 
 /** Whether the matrix of a job uses one of these inputs. */
@@ -57,14 +68,14 @@ function inJob(job: JobPlan): Expression[] {
     ...inFlag(job.continueOnError),
     ...jobKind(work).templates(work).flatMap(inTemplate),
     ...stepsOf(job).flatMap(inStep),
+    ...artifactsUsedBy(job).flatMap(([, source]) => (isFromJob(source) ? source.name.expressions : [])),
   ];
 }
 
 /** An Action sees only the values that `with` passes. */
-function inStep({ if: condition, env, continueOnError, artifacts, work }: StepPlan): Expression[] {
+function inStep({ if: condition, env, continueOnError, work }: StepPlan): Expression[] {
   const own = [...inCondition(condition), ...inEnv(env), ...inFlag(continueOnError)];
-  const templates = [...artifacts.map(({ name }) => name), ...stepKind(work).templates(work)];
-  return [...own, ...templates.flatMap(inTemplate)];
+  return [...own, ...stepKind(work).templates(work).flatMap(inTemplate)];
 }
 
 const inTemplate = (template: Template | undefined): readonly Expression[] => template?.expressions ?? [];

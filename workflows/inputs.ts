@@ -1,17 +1,20 @@
+import { checkSchema } from "#api/check-schema.ts";
+import { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ActionSpec } from "#api/kinds/workflow.ts";
 import { invalid, required } from "#api/validation/rule.ts";
+import { isObject, jsonBytes } from "#util/json.ts";
 import { type FieldError, listOf, under } from "./field-error.ts";
 import { truthWords } from "./yaml-words.ts";
 
 type InputSpecs = NonNullable<ActionSpec["inputs"]>;
 
 /** The JSON value of an input. */
-export type InputValue = string | number | boolean;
+export type InputValue = string | number | boolean | ArtifactRef;
 
 /** A declared input. */
 export interface InputPlan {
   /** A choice is one of the strings in `options`. */
-  readonly type: "string" | "number" | "boolean" | "choice";
+  readonly type: "string" | "number" | "boolean" | "choice" | "artifact";
   readonly required: boolean;
   /** A value of the declared type. */
   readonly default?: InputValue;
@@ -60,7 +63,8 @@ export function compileInputs(
       ...(options === undefined ? {} : { options }),
       ...(description === undefined ? {} : { description }),
     };
-    const fallback = given === undefined ? undefined : convertInput(given, base);
+    const fallback =
+      given === undefined ? undefined : type === "artifact" ? noArtifactDefault : convertInput(given, base);
     if (fallback?.ok === false) errors.push(invalid(under(at, "default"), fallback.message, fallback.advice));
     inputs.set(name, fallback?.ok === true ? { ...base, default: fallback.value } : base);
   }
@@ -74,10 +78,34 @@ export type Converted =
   | { readonly ok: true; readonly value: InputValue }
   | { readonly ok: false; readonly message: string; readonly advice: string };
 
+/** Admission checks the permission for a reference only in a WorkflowRun or a Retry. */
+const noArtifactDefault: Converted = {
+  ok: false,
+  message: "an artifact input cannot have a default",
+  advice: "Remove it.",
+};
+
+/** The size limit of an artifact reference as JSON, which is more than its known fields need. */
+const maxReferenceBytes = 8192;
+
+function convertArtifact(value: unknown, shown: string): Converted {
+  const advice =
+    "Upload a file or folder with `krt workflow run --upload NAME=PATH` or an SDK, or copy a reference from the status of a run.";
+  if (!isObject(value) || jsonBytes(value) > maxReferenceBytes)
+    return { ok: false, message: `${shown} is not an artifact reference`, advice };
+  const problem = checkSchema({ ...ArtifactRef, additionalProperties: false }, value);
+  if (problem !== undefined)
+    return { ok: false, message: `invalid artifact reference: ${problem.field}: ${problem.message}`, advice };
+  const ref = value as ArtifactRef;
+  if (Object.keys(ref.location).join() === ref.driver.toLowerCase()) return { ok: true, value: ref };
+  return { ok: false, message: "invalid artifact reference: location must match driver", advice };
+}
+
 /** Converts a value to the declared type. Strings are converted to numbers and booleans, and vice versa. */
 export function convertInput(value: unknown, { type, options = [] }: InputPlan): Converted {
   const shown =
     typeof value === "string" ? `"${value.slice(0, 80)}"` : (JSON.stringify(value) ?? "nothing").slice(0, 80);
+  if (type === "artifact") return convertArtifact(value, shown);
   if (typeof value !== "string" && typeof value !== "number" && typeof value !== "boolean") {
     const advice =
       "Use a string, a number or a boolean. To pass a list or an object, encode it as a JSON string and read it with fromJSON(inputs.NAME).";
@@ -111,6 +139,7 @@ export function convertInput(value: unknown, { type, options = [] }: InputPlan):
 function emptyValue({ type, options }: InputPlan): InputValue {
   switch (type) {
     case "string":
+    case "artifact":
       return "";
     case "number":
       return 0;

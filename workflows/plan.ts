@@ -11,7 +11,7 @@ import type { ValueTemplate } from "./expressions/value.ts";
 import type { InputPlan, InputValue } from "./inputs.ts";
 import type { JobForm, WorkflowForm } from "./plain/github-forms.ts";
 import type { ListedStep } from "./plain/github-steps.ts";
-import type { ArtifactReference } from "./references.ts";
+import type { ArtifactReference, ArtifactSource } from "./references.ts";
 import type { StepTask } from "./runner-protocol.ts";
 import type { Language } from "./script/language.ts";
 
@@ -108,7 +108,7 @@ export interface StepPlan {
   /** Default false. */
   readonly continueOnError: Flag;
   readonly retry?: RetryPlan;
-  readonly artifacts: readonly ArtifactReference[];
+  readonly artifacts: readonly ArtifactSource[];
   readonly work: ScriptWork | GateWork | ActionWork | BuiltInWork | GithubWork;
 }
 
@@ -156,6 +156,8 @@ export interface StepsWork {
 /** A job that calls a reusable Workflow. */
 export interface WorkflowWork {
   readonly kind: "workflow";
+  /** The artifacts in `with`, by input. */
+  readonly artifacts?: ReadonlyMap<string, ArtifactSource>;
   /** Name of the Workflow. */
   readonly workflow: string;
   readonly with: ReadonlyMap<string, Template>;
@@ -173,7 +175,7 @@ export interface BatchWork {
   /** Whether the workflow's default shell is bash, which enables `pipefail` in a bash script. */
   readonly pipefail: boolean;
   readonly items?: Template;
-  readonly itemsFrom?: ArtifactReference;
+  readonly itemsFrom?: ArtifactSource;
   /** The fields that are copied to the Batch. */
   readonly settings: Omit<JobBatch, "run" | "items" | "itemsFrom" | "artifacts"> &
     Pick<JobSpec, "resources"> &
@@ -225,6 +227,7 @@ export interface WorkflowPlan {
   readonly ttlSecondsAfterFinished?: number | undefined;
   /** Declared outputs by name, evaluated with the `jobs` context. */
   readonly outputs: ReadonlyMap<string, Template>;
+  readonly artifactOutputs?: ReadonlyMap<string, ArtifactReference>;
   /** Only set for a GitHub workflow. */
   readonly github?: GithubPlan;
   /** Set by a dialect that has different contexts. */
@@ -317,6 +320,15 @@ export const scriptOf = ({ work }: Pick<StepPlan, "work">): ScriptWork => (work.
 
 /** Returns a job's steps. A job that calls a Workflow has none. */
 export const stepsOf = (job: Pick<JobPlan, "work">): readonly StepPlan[] => chainOf(job)?.steps ?? [];
+
+/** Returns the artifacts that a job reads or passes on, each with the part of the job that names it. */
+export function artifactsUsedBy({ work }: Pick<JobPlan, "work">): [part: string, source: ArtifactSource][] {
+  if (work.kind === "batch") return work.itemsFrom ? [["batch.itemsFrom", work.itemsFrom]] : [];
+  if (work.kind === "workflow") return [...(work.artifacts ?? [])].map(([name, source]) => [`with "${name}"`, source]);
+  return work.steps.flatMap(({ name, artifacts }) =>
+    artifacts.map((source): [string, ArtifactSource] => [`step "${name}"`, source]),
+  );
+}
 
 /** Whether a job contains a gate, in its steps or in the Workflow that it calls. */
 export const hasGate = (job: Pick<JobPlan, "work">): boolean => callOf(job)?.hasGate ?? stepsOf(job).some(gateOf);

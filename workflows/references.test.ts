@@ -99,11 +99,6 @@ const sources: Record<string, { from: string; message: RegExp; advice: RegExp }>
     message: /job "deploy" does not list job "first" in needs/,
     advice: /Add "first" to the needs of "deploy"/,
   },
-  "a job made of another Workflow": {
-    from: "jobs.called.artifacts.x",
-    message: /calls a Workflow, so it has no artifacts/,
-    advice: /outputs/,
-  },
   "a name that is a path": {
     from: "jobs.build.artifacts.a/b",
     message: /contains a slash/,

@@ -5,6 +5,7 @@ import { compileTemplate, type Template } from "./expressions/compile.ts";
 import type { Scope } from "./expressions/scopes.ts";
 import { type FieldError, listOf, under } from "./field-error.ts";
 import type { JobGraph } from "./graph.ts";
+import type { Uses } from "./uses.ts";
 
 /** An artifact that a step downloads from another job. */
 export interface ArtifactReference {
@@ -16,6 +17,23 @@ export interface ArtifactReference {
   readonly isPattern?: true;
   /** The destination, relative to the working directory. */
   readonly path: string;
+}
+
+/** An artifact input of the Workflow. */
+interface InputReference extends Pick<ArtifactReference, "path"> {
+  readonly input: string;
+}
+
+export type ArtifactSource = ArtifactReference | InputReference;
+
+export const isFromJob = (source: ArtifactSource): source is ArtifactReference => "job" in source;
+
+/** The parts of a workflow that a reference can name. */
+export interface Sources {
+  readonly jobs: Readonly<Record<string, JobSpec>>;
+  readonly graph: JobGraph;
+  readonly artifactInputs?: readonly string[];
+  readonly uses?: Pick<Uses, "workflow">;
 }
 
 const form = /^jobs\.([A-Za-z][A-Za-z0-9_-]{0,62})\.artifacts(?:\.(.+))?$/s;
@@ -32,7 +50,7 @@ export function parseArtifactReference(from: string): { job: string; name?: stri
 
 /**
  * Validates the artifacts that a step downloads, as far as the spec allows: the syntax, the producing job (a direct
- * need that has steps), and the destinations, which must not overlap.
+ * need), and the destinations, which must not overlap.
  *
  * @param path the field path of the step, e.g. `spec.jobs.deploy.steps[0]`
  * @param scope the scope of expressions in artifact names
@@ -41,18 +59,22 @@ export function checkArtifacts(
   step: StepSpec,
   jobId: string,
   path: string,
-  { jobs, graph }: { readonly jobs: Readonly<Record<string, JobSpec>>; readonly graph: JobGraph },
+  sources: Sources,
   scope: Scope,
-): { references: ArtifactReference[]; errors: FieldError[] } {
-  const references: ArtifactReference[] = [];
+): { references: ArtifactSource[]; errors: FieldError[] } {
+  const references: ArtifactSource[] = [];
   const errors: FieldError[] = [];
   const artifacts = step.artifacts ?? [];
   for (const [index, { from, pattern, path: written }] of artifacts.entries()) {
     const destination = withoutDotPrefix(written);
     const at = under(path, "artifacts", index);
-    const source = checkSource(from, jobId, jobs, graph);
+    const source = checkSource(from, jobId, sources);
     if ("message" in source) errors.push(invalid(`${at}.from`, source.message, source.advice));
-    else if (source.name !== undefined && pattern !== undefined) {
+    else if ("input" in source) {
+      references.push({ ...source, path: destination });
+      if (pattern !== undefined)
+        errors.push(forbidden(`${at}.pattern`, "an input is a single artifact", "Remove pattern."));
+    } else if (source.name !== undefined && pattern !== undefined) {
       const advice = `Use from: jobs.${source.job}.artifacts, or remove pattern.`;
       errors.push(
         forbidden(`${at}.pattern`, "pattern cannot be used when the from field refers to a single artifact", advice),
@@ -74,6 +96,28 @@ export function checkArtifacts(
   return { references, errors };
 }
 
+/** Compiles a reference to exactly one artifact, and adds any problems to `errors`. */
+export function compileSingleArtifact(
+  from: string,
+  jobId: string | undefined,
+  sources: Sources,
+  scope: Scope,
+  field: string,
+  errors: FieldError[],
+): ArtifactSource | undefined {
+  const source = checkSource(from, jobId, sources);
+  if ("input" in source) return { ...source, path: "" };
+  if ("message" in source) errors.push(invalid(field, source.message, source.advice));
+  else if (source.name === undefined) {
+    errors.push(invalid(field, `"${from}" does not name an artifact`, "Use jobs.JOB.artifacts.NAME."));
+  } else {
+    const name = compileTemplate(source.name, scope, field);
+    errors.push(...name.errors);
+    return { job: source.job, name: name.template, path: "" };
+  }
+  return undefined;
+}
+
 function checkDestination(path: string): PathViolation | undefined {
   if (!path.includes("${{")) return checkRelativePath(path);
   return {
@@ -88,13 +132,20 @@ export function checkArtifactName(name: string): PathViolation | undefined {
   return { message: `the artifact name "${name}" contains a slash`, advice: "Use a file name without a directory." };
 }
 
-/** Checks that a job may use the artifacts that `from` refers to. */
-export function checkSource(
+/** Checks that a job may use the artifacts that `from` refers to. An output of the Workflow has no `jobId`, and may use any job. */
+function checkSource(
   from: string,
-  jobId: string,
-  jobs: Readonly<Record<string, JobSpec>>,
-  graph: JobGraph,
-): { job: string; name?: string } | PathViolation {
+  jobId: string | undefined,
+  { jobs, graph, artifactInputs = [], uses }: Sources,
+): { job: string; name?: string } | { input: string } | PathViolation {
+  if (from.startsWith("inputs.")) {
+    const input = from.slice("inputs.".length);
+    if (artifactInputs.includes(input)) return { input };
+    return {
+      message: `there is no artifact input "${input}"`,
+      advice: `Inputs with type: artifact: ${listOf(artifactInputs)}.`,
+    };
+  }
   const reference = parseArtifactReference(from);
   if (reference === undefined) {
     return {
@@ -103,7 +154,7 @@ export function checkSource(
     };
   }
   const { job, name } = reference;
-  const needs = graph.needs.get(jobId) ?? [];
+  const needs = jobId === undefined ? Object.keys(jobs) : (graph.needs.get(jobId) ?? []);
   if (job === jobId) {
     return {
       message: `job "${job}" cannot download its own artifact`,
@@ -111,7 +162,8 @@ export function checkSource(
     };
   }
   if (!Object.hasOwn(jobs, job)) {
-    return { message: `there is no job "${job}"`, advice: `Jobs that "${jobId}" needs: ${listOf(needs)}.` };
+    const available = jobId === undefined ? "Available jobs" : `Jobs that "${jobId}" needs`;
+    return { message: `there is no job "${job}"`, advice: `${available}: ${listOf(needs)}.` };
   }
   if (!needs.includes(job)) {
     return {
@@ -119,7 +171,7 @@ export function checkSource(
       advice: `Add "${job}" to the needs of "${jobId}". Current needs: ${listOf(needs)}.`,
     };
   }
-  const { steps, batch } = jobs[job] ?? {};
+  const { uses: called, batch } = jobs[job] ?? {};
   if (batch !== undefined) {
     if (!batch.artifacts) {
       return { message: `job "${job}" has no artifacts`, advice: `Set batch.artifacts to true in job "${job}".` };
@@ -127,11 +179,17 @@ export function checkSource(
     if (name !== undefined && !name.includes("${{") && name !== "results.jsonl" && name !== "files") {
       return { message: `job "${job}" has no artifact "${name}"`, advice: "Use results.jsonl or files." };
     }
-  } else if (steps === undefined) {
-    return {
-      message: `job "${job}" calls a Workflow, so it has no artifacts`,
-      advice: "Only jobs with steps or batch produce artifacts. To get values from a called Workflow, use its outputs.",
-    };
+  }
+  const used = called === undefined ? undefined : uses?.workflow(called);
+  if (used?.kind === "plan") {
+    const returned = [...(used.plan.artifactOutputs?.keys() ?? [])];
+    const isLiteral = name !== undefined && !name.includes("${{");
+    if (isLiteral ? !returned.includes(name) : returned.length === 0) {
+      return {
+        message: `job "${job}" calls Workflow "${called}", which returns no artifact${isLiteral ? ` "${name}"` : "s"}`,
+        advice: `Add an output with from: jobs.JOB.artifacts.NAME to that Workflow. Its artifact outputs: ${listOf(returned)}.`,
+      };
+    }
   }
   const violation = name === undefined || name.includes("${{") ? undefined : checkArtifactName(name);
   return violation ?? reference;

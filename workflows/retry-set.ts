@@ -8,7 +8,8 @@ import { jsonEqual } from "#util/json.ts";
 import { matrixUsesInputs, usesInputs, usesStrategy } from "./input-use.ts";
 import { instanceKey, instancesOf } from "./matrix.ts";
 import { matchesNode, type NodeFieldSelector } from "./node-field-selector.ts";
-import { hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
+import { artifactsUsedBy, hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
+import { isFromJob } from "./references.ts";
 import { isCleanupJob, isNoLongerExcluded, isNowExcluded } from "./retry-conditions.ts";
 import { stepKind } from "./steps/kinds.ts";
 import { headValues, memberOf } from "./values.ts";
@@ -178,15 +179,14 @@ export function missingArtifact(
     const job = plan.jobs.get(id);
     if (job === undefined) continue;
     const isOptional = mayStaySkipped(plan, job, jobs, set);
-    for (const step of stepsOf(job)) {
-      for (const { job: producer, name: template, isPattern } of step.artifacts) {
-        // Computed names and patterns are resolved when the job is ready.
-        if (isPattern || template.expressions.length > 0) continue;
-        const name = template.text;
-        const why = missingOf(jobs, set.get(producer), producer, { name, isOptional }, runUids);
-        if (why === undefined) continue;
-        return `step "${step.name}" of job "${id}" needs artifact "${name}" from job "${producer}", ${why}`;
-      }
+    for (const [part, source] of artifactsUsedBy(job)) {
+      // Computed names and patterns are resolved when the job is ready.
+      if (!isFromJob(source) || source.isPattern || source.name.expressions.length > 0) continue;
+      const [producer, name] = [source.job, source.name.text];
+      // The Runs of a called Workflow belong to another WorkflowRun. The calling job's status keeps the artifacts.
+      const holders = plan.jobs.get(producer)?.work.kind === "workflow" ? undefined : runUids;
+      const why = missingOf(jobs, set.get(producer), producer, { name, isOptional }, holders);
+      if (why !== undefined) return `${part} of job "${id}" needs artifact "${name}" from job "${producer}", ${why}`;
     }
   }
   return undefined;

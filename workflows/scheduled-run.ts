@@ -1,4 +1,5 @@
 /** The runs of an `on.schedule` entry, which the controller and backfills create. Times are in milliseconds since the epoch. */
+import { inputArtifacts } from "#api/input-artifacts.ts";
 import type { ObservedSchedule, Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { scheduledRunName } from "#api/names.ts";
@@ -67,7 +68,10 @@ export function scheduleErrors(
 }
 
 function evaluateInputs({ inputs = {} }: Schedule, scheduledTime: string, path: string) {
-  const errors: FieldError[] = [];
+  // The controller creates these runs, so admission could not check the author's permission to read the artifact.
+  const errors = inputArtifacts(inputs).map(([name]) =>
+    invalid(under(path, name), "a schedule cannot pass an artifact", "Fetch the data in a job instead."),
+  );
   function evaluate(text: string, at: string): string {
     const compiled = compileTemplate(text, scheduleScope, at);
     const result = evaluateTemplate(compiled.template, { run: scheduleValues(scheduledTime) });

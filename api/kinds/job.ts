@@ -1,4 +1,4 @@
-import { type Static, Type } from "@sinclair/typebox";
+import { type Static, type TProperties, Type } from "@sinclair/typebox";
 import { maxInlineItemsBytes, maxItems, maxParallelism } from "../batch-limits.ts";
 import { maxIdentityLength } from "../identity.ts";
 import { retryReasons } from "../reasons.ts";
@@ -51,7 +51,11 @@ const Condition = () =>
   );
 const With = () =>
   Type.Optional(
-    MapOf(AnyValue(), { description: "Inputs to pass to the Action or Workflow in `uses`.", maxProperties: 64 }),
+    MapOf(AnyValue(), {
+      description:
+        "Inputs to pass to the Action or Workflow in `uses`. Pass an artifact to a Workflow as `{from: REFERENCE}`.",
+      maxProperties: 64,
+    }),
   );
 
 const Retry = () =>
@@ -137,10 +141,10 @@ export const StepSpec = Type.Object(
         Type.Object({
           from: Type.String({
             description:
-              "Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job.",
+              "Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job, or `inputs.NAME` for an artifact input.",
             maxLength: 512,
             pattern:
-              "^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts\\..+$|^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts$",
+              "^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts\\..+$|^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts$|^inputs\\..+$",
           }),
           pattern: Type.Optional(
             Type.String({
@@ -235,7 +239,7 @@ const JobBatch = Type.Object(
     itemsFrom: Type.Optional(
       Type.String({
         description:
-          "Artifact that has the items, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. A file is read like `items`. In a directory, each file is an item.",
+          "Artifact that has the items, as `inputs.NAME` or `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. A file is read like `items`. In a directory, each file is an item.",
         maxLength: 512,
       }),
     ),
@@ -389,13 +393,14 @@ export type JobSpec = Static<typeof JobSpec>;
 
 export const Jobs = (description: string) => MapOf(JobSpec, { description, minProperties: 1, maxProperties: 64 });
 
-export const Inputs = () =>
+export const scalarInputTypes = ["string", "number", "boolean", "choice"] as const;
+export const workflowInputTypes = [...scalarInputTypes, "artifact"] as const;
+
+export const Inputs = (types: readonly (typeof workflowInputTypes)[number][]) =>
   Type.Optional(
     MapOf(
       Type.Object({
-        type: Type.Optional(
-          Enum(["string", "number", "boolean", "choice"], { description: "Type of the input.", default: "string" }),
-        ),
+        type: Type.Optional(Enum(types, { description: "Type of the input.", default: "string" })),
         required: Type.Optional(Type.Boolean({ description: "Whether the caller must provide the input." })),
         default: Type.Optional(AnyValue({ description: "Value to use if the caller does not provide the input." })),
         options: Type.Optional(
@@ -413,11 +418,11 @@ export const Inputs = () =>
     ),
   );
 
-export const Outputs = () =>
+export const Outputs = <Source extends TProperties>(source: Source) =>
   Type.Optional(
     MapOf(
       Type.Object({
-        value: Expression("Expression that computes the output from the jobs of a Workflow or the steps of an Action."),
+        ...source,
         description: Type.Optional(
           Type.String({ description: "Human-readable description of the output.", maxLength: 1024 }),
         ),
@@ -426,4 +431,4 @@ export const Outputs = () =>
     ),
   );
 
-export { Env, foreign };
+export { Env, Expression, foreign };

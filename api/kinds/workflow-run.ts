@@ -43,7 +43,13 @@ export const WorkflowRunSpec = Type.Object(
         { description: "The Workflow to run." },
       ),
     ),
-    inputs: Type.Optional(Opaque({ description: "Values for the Workflow's inputs, by name.", maxProperties: 64 })),
+    inputs: Type.Optional(
+      Opaque({
+        description:
+          "Values for the Workflow's inputs, by name. The value of an artifact input is an artifact reference.",
+        maxProperties: 64,
+      }),
+    ),
     jobs: Type.Optional(withoutStepRules(Jobs("Jobs to run, by ID. This is an alternative to `workflowRef`."))),
     github: Type.Optional(WorkflowRunGithub),
     caller: Type.Optional(GithubCaller),
@@ -353,7 +359,10 @@ export const JobStatus = Type.Object({
     Type.String({ description: "Name of the child Batch, if the job has `batch`.", maxLength: 63 }),
   ),
   artifacts: Type.Optional(
-    MapOf(ArtifactRef, { description: "Artifacts that the job produced, by name.", maxProperties: maxJobArtifacts }),
+    MapOf(ArtifactRef, {
+      description: "Artifacts that the job produced or its called Workflow returned, by name.",
+      maxProperties: maxJobArtifacts,
+    }),
   ),
   steps: Type.Optional(
     ListMap(StepStatus, ["name"], { description: "Status of each step of the job.", maxItems: 128 }),
@@ -578,6 +587,9 @@ export const WorkflowRunStatus = Type.Object(
       ),
     ),
     outputs: Values("Outputs of the Workflow."),
+    artifacts: Type.Optional(
+      MapOf(ArtifactRef, { description: "Artifact outputs of the Workflow, by name.", maxProperties: maxJobArtifacts }),
+    ),
     jobs: Type.Optional(MapOf(JobStatus, { description: "Status of each job, by ID.", maxProperties: maxListedJobs })),
     jobDetails: Type.Optional(JobDetails),
     ...HistoryFields(),

@@ -2,12 +2,29 @@ import { type Static, Type } from "@sinclair/typebox";
 import type { Resource } from "../meta.ts";
 import { AnyValue, AtomicList, Conditions, Duration, Enum, ObservedGeneration, Time } from "../schema.ts";
 import { WorkflowGithub } from "./github.ts";
-import { Concurrency, Defaults, Env, foreign, Inputs, Jobs, Outputs, StepSpec } from "./job.ts";
+import {
+  Concurrency,
+  Defaults,
+  Env,
+  Expression,
+  foreign,
+  Inputs,
+  Jobs,
+  Outputs,
+  StepSpec,
+  scalarInputTypes,
+  workflowInputTypes,
+} from "./job.ts";
 
 export const WorkflowSpec = Type.Object(
   {
-    inputs: Inputs(),
-    outputs: Outputs(),
+    inputs: Inputs(workflowInputTypes),
+    outputs: Outputs({
+      value: Type.Optional(
+        Expression("Expression that computes the output from the jobs. Set either `value` or `from`."),
+      ),
+      from: Type.Optional(Expression("Artifact to return, as `jobs.JOB.artifacts.NAME`.", 512)),
+    }),
     env: Env(),
     jobs: Jobs("Jobs of the Workflow, by ID."),
     on: Type.Optional(
@@ -54,8 +71,8 @@ export type WorkflowSpec = Static<typeof WorkflowSpec>;
 
 export const ActionSpec = Type.Object(
   {
-    inputs: Inputs(),
-    outputs: Outputs(),
+    inputs: Inputs(scalarInputTypes),
+    outputs: Outputs({ value: Expression("Expression that computes the output from the steps.") }),
     env: Env(),
     steps: AtomicList(StepSpec, {
       description: "Steps of the Action. Each step must have `run`.",

@@ -53,7 +53,7 @@ export const membersOf = ({ workflowRun, calledRuns, runs, batches }: ArchiveRec
   ...batches.map((object) => ({ kind: kindRecords.batches, object })),
 ];
 
-/** Returns the store entries that the sweep must keep. Workflows cannot refer to uploads. */
+/** Returns the store entries that the sweep must keep. Workflows refer to uploads by location, like any artifact. */
 export const entriesOf = (record: ArchiveRecord): string[] =>
   membersOf(record).flatMap(({ kind: { storedReferences }, object }) => {
     const { entry, artifacts = [] } = storedReferences === "none" ? {} : storedReferences(object);

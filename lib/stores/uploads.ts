@@ -56,7 +56,10 @@ const partTarget = (store: ArtifactStore, { digest, sizeBytes }: UploadRef, offs
  * @throws ArtifactInvalidError if a part has the wrong size or the content has the wrong digest; StoreUnavailableError
  */
 export async function receiveUpload(store: ArtifactStore, { part, ...upload }: UploadRequest): Promise<UploadResponse> {
-  if (part === undefined) return { nextOffset: (await reuse(store, upload)) ? upload.sizeBytes : 0 };
+  if (part === undefined) {
+    if (!(await reuse(store, upload))) return { nextOffset: 0 };
+    return { nextOffset: upload.sizeBytes, stored: store.locate(uploadTarget(store, upload.digest)) };
+  }
   const { offset } = part;
   const data = Buffer.from(part.data, "base64");
   const expected = Math.min(uploadPartBytes, upload.sizeBytes - offset);

@@ -46,7 +46,7 @@ export const withStart = (fields: JobFields, { startTime }: ChildStart): JobFiel
 export interface End extends ChildStart {
   readonly now: number;
   readonly outputs?: Readonly<Record<string, string>>;
-  /** The artifacts of the job's Batch. */
+  /** The artifacts of the job's Batch or called Workflow. */
   readonly artifacts?: JobFields["artifacts"];
   readonly continued?: boolean;
   /** Work in the job's child was rejected, stopped or replaced. */

@@ -22,19 +22,18 @@ export type WorkflowRunEvent =
   /** The updated jobs and concurrency group entries, as computed by their statecharts. */
   | ({ type: "JOBS" } & updates.Members)
   /** Derived: every job succeeded (see derive.ts). `outputs` are the run's outputs. */
-  | { type: "JOBS_SUCCEEDED"; outputs?: Record<string, string>; now: number }
+  | ({ type: "JOBS_SUCCEEDED"; now: number } & updates.Outputs)
   /** Every job succeeded, but an output of the run has no value or is too large. */
-  | {
+  | ({
       type: "OUTPUTS_FAILED";
-      reason: OutputsFailedReason;
+      reason: OutputsFailedReason | "ArtifactMissing" | "ArtifactAmbiguous";
       message: string;
-      outputs?: Record<string, string>;
       now: number;
-    }
+    } & updates.Outputs)
   /** Derived: every job finished, and at least one did not succeed. */
-  | { type: "JOB_FAILED"; outputs?: Record<string, string>; now: number }
+  | ({ type: "JOB_FAILED"; now: number } & updates.Outputs)
   /** Derived: the run is stopping, and every job has ended. */
-  | { type: "JOBS_ENDED"; outputs?: Record<string, string>; now: number }
+  | ({ type: "JOBS_ENDED"; now: number } & updates.Outputs)
   /** The job that started this nested run is stopping, or no longer waits for the run. */
   | ({ type: "PARENT_ENDING" } & ParentEnding)
   /** The run's membership in its concurrency group was cancelled. */
@@ -44,7 +43,7 @@ export type WorkflowRunEvent =
   /** A stop was requested, and cleanup jobs can still run. `bySpec` is true if the request came from spec.shutdown. */
   | { type: "STOP"; message: string; bySpec?: true; now: number }
   /** Immediate termination was requested. */
-  | { type: "TERMINATE"; message: string; outputs?: Record<string, string>; bySpec?: true; now: number }
+  | ({ type: "TERMINATE"; message: string; bySpec?: true; now: number } & updates.Outputs)
   /** A suspend was requested, so nothing new may start. */
   | { type: "SUSPEND"; now: number }
   /** A resume was requested. */

@@ -172,8 +172,12 @@ const statechart = base.createStateConfig({
                   guard: "everyJobSucceeded",
                   target: "Failed",
                   actions: write(updates.fail),
-                  description: "Every job succeeded, but an output of the run has no value or is too large.",
-                  meta: { writer: "controller", reason: outputsFailedReasons },
+                  description:
+                    "Every job succeeded, but an output of the run has no value, is too large, or does not identify one artifact.",
+                  meta: {
+                    writer: "controller",
+                    reason: [...outputsFailedReasons, "ArtifactMissing", "ArtifactAmbiguous"],
+                  },
                 },
                 JOB_FAILED: {
                   guard: "aJobFailed",

@@ -1,9 +1,9 @@
 /** A nested WorkflowRun ends in the same way as its parent. If the parent cleans up, so does the nested run. */
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { hasUnlimitedCleanup } from "../work/derive.ts";
-import { type Shutdown, shutDown, timeOut, type WorkflowRunFields } from "./status.ts";
+import { type Outputs, type Shutdown, shutDown, timeOut, type WorkflowRunFields } from "./status.ts";
 
-export interface ParentEnding {
+export interface ParentEnding extends Outputs {
   /** The parent's shutdown mode and reason, and the phase of the calling job. */
   readonly parent: {
     readonly shutdown?: Shutdown | undefined;
@@ -11,7 +11,6 @@ export interface ParentEnding {
     readonly jobPhase?: JobStatus["phase"] | undefined;
   };
   readonly message: string;
-  readonly outputs?: Record<string, string>;
   readonly now: number;
 }
 

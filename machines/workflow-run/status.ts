@@ -39,9 +39,11 @@ export const invalidReasons = [
 ] as const satisfies readonly Reason[];
 export type InvalidReason = (typeof invalidReasons)[number];
 
+/** The values and artifacts that a run returns. */
+export type Outputs = Pick<WorkflowRunFields, "outputs" | "artifacts">;
+
 /** The end time of a run, and the outputs that its jobs wrote until then. */
-interface End {
-  readonly outputs?: Readonly<Record<string, string>>;
+interface End extends Outputs {
   readonly now: number;
 }
 
@@ -211,7 +213,14 @@ export function retry(
     now: number;
   },
 ): WorkflowRunFields {
-  const { reason: _reason, message: _message, completionTime: _end, outputs: _outputs, ...left } = fields;
+  const {
+    reason: _reason,
+    message: _message,
+    completionTime: _end,
+    outputs: _outputs,
+    artifacts: _artifacts,
+    ...left
+  } = fields;
   const { shutdown: _shutdown, suspended: _suspended, conditions, observedSpecShutdown: _spec, ...rest } = left;
   const cleared = new Set(["Succeeded", "Finished", "Suspended"]);
   const kept = conditions?.filter(({ type }) => !cleared.has(type)) ?? [];
@@ -299,13 +308,14 @@ function ended(
   succeeded: Condition["status"],
   why: Why,
 ): WorkflowRunFields {
-  const { reason, message, now, outputs = {} } = why;
+  const { reason, message, now, outputs = {}, artifacts = {} } = why;
   // No job is waiting for its workspace any longer.
   const conditions = fields.conditions?.filter((each) => each.type !== "WorkspaceReady" || each.status === "True");
   const rest = {
     ...fields,
     ...(conditions !== undefined && { conditions }),
     ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }),
+    ...(Object.keys(artifacts).length > 0 && { artifacts }),
   };
   const first = withCondition(rest, { type: "Succeeded", status: succeeded, reason, message }, now);
   return withCondition(

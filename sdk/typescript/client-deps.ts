@@ -3,6 +3,7 @@ import type { RunSpec } from "#api/kinds/run.ts";
 import type { ArtifactEntry } from "#sdk/artifacts/artifact-refs.ts";
 import type { SubmitOptions } from "#sdk/cluster/create-once.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import type { SendUpload } from "#sdk/source/upload.ts";
 
 /** The requests for which the gateway has dedicated routes. All other requests are the same as for the API server. */
 export interface Route {
@@ -15,6 +16,7 @@ export interface Route {
   waitForTask(name: string, signal?: AbortSignal): Promise<Task>;
   /** Cancels a task after another error, which is the one to report. It never throws. */
   abandonTask(name: string): Promise<void>;
+  upload(runtime: string): SendUpload;
   /** Downloads an artifact, replacing any existing file. */
   download(entry: ArtifactEntry, path: string): Promise<void>;
 }

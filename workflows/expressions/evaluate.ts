@@ -47,6 +47,9 @@ export function evaluateExpression(expression: Expression, values: ContextValues
   try {
     if (expression.evaluator) return { ok: true, value: expression.evaluator.text(values) };
     const result = new StrictEvaluator(expression, values).evaluate();
+    const [context, input] = expression.references.get(expression.tree)?.path ?? [];
+    if (isStructured(result) && context === "inputs" && input !== undefined)
+      return failed(`the input is an artifact; download it with artifacts: [{from: inputs.${input}, path: PATH}]`);
     if (isStructured(result)) return failed("the value is an object or a list; wrap it in toJSON(...)");
     // Only some combinations of a matrix have the member.
     if (result.kind === data.Kind.Null && isOfMatrix(expression)) return { ok: true, value: "" };

@@ -6,7 +6,7 @@ import { compileTemplate } from "../expressions/compile.ts";
 import { type FieldError, under } from "../field-error.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { BatchWork } from "../plan.ts";
-import { type ArtifactReference, checkSource } from "../references.ts";
+import { compileSingleArtifact } from "../references.ts";
 import { runtimeName } from "../runtime-name.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import type { JobCompileContext, JobKind } from "./kind.ts";
@@ -26,7 +26,7 @@ export const batchJob: JobKind<BatchWork> = {
   inheritsEnv: true,
   outputs: batchOutputs,
   compile,
-  templates: ({ runsOn, items, itemsFrom }) => [runsOn, items, itemsFrom?.name].filter((each) => each !== undefined),
+  templates: ({ runsOn, items }) => [runsOn, items].filter((each) => each !== undefined),
 };
 
 function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileContext): Work<CompiledWork<BatchWork>> {
@@ -55,19 +55,10 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
     const advice = "Set a variable in the job's env, and read the variable in the script.";
     errors.push(invalid(under(path, "batch", "run"), "the script of a batch cannot contain expressions", advice));
   }
-  let itemsFrom: ArtifactReference | undefined;
-  if (from !== undefined) {
-    const field = under(path, "batch", "itemsFrom");
-    const source = checkSource(from, id, workflow.jobs, workflow.graph);
-    if ("message" in source) errors.push(invalid(field, source.message, source.advice));
-    else if (source.name === undefined) {
-      errors.push(invalid(field, `"${from}" does not name an artifact`, "Use jobs.JOB.artifacts.NAME."));
-    } else {
-      const name = compileTemplate(source.name, scopes.head, field);
-      errors.push(...name.errors);
-      itemsFrom = { job: source.job, name: name.template, path: "" };
-    }
-  }
+  const itemsFrom =
+    from === undefined
+      ? undefined
+      : compileSingleArtifact(from, id, workflow, scopes.head, under(path, "batch", "itemsFrom"), errors);
   const pipefail = job.defaults?.run?.shell === "bash" && !run.startsWith("#!");
   return {
     work: {

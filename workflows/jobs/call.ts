@@ -1,6 +1,7 @@
 import type { Work } from "#util/work.ts";
 import { compileWith } from "../compile-with.ts";
-import { under } from "../field-error.ts";
+import { type FieldError, under } from "../field-error.ts";
+import { compileArtifactArguments } from "../passed-artifacts.ts";
 import type { PlainJob } from "../plain/model.ts";
 import { hasGate, type WorkflowWork } from "../plan.ts";
 import type { CompiledWork } from "../steps/kind.ts";
@@ -24,7 +25,7 @@ export const callJob: JobKind<WorkflowWork> = {
   templates: (work) => [...work.with.values()],
 };
 
-function* compile(job: PlainJob, { path, scopes, workflow }: JobCompileContext): Work<CompiledWork<WorkflowWork>> {
+function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileContext): Work<CompiledWork<WorkflowWork>> {
   const { uses: name = "" } = job;
   const wrong = checkUsedName("Workflow", name, under(path, "uses"));
   if (wrong.length > 0) return { work: { kind: "workflow", workflow: name, with: new Map() }, errors: wrong };
@@ -32,10 +33,19 @@ function* compile(job: PlainJob, { path, scopes, workflow }: JobCompileContext):
   yield;
   const used = workflow.uses.workflow(name);
   const inputs = used.kind === "plan" ? used.plan.inputs : undefined;
-  const { with: values, errors } = compileWith(job.with, inputs, `Workflow "${name}"`, scopes.head, path);
+  const artifactErrors: FieldError[] = [];
+  const context = { sources: workflow, scope: scopes.head, path: under(path, "with"), errors: artifactErrors };
+  const { artifacts, handled } = compileArtifactArguments(id, job.with ?? {}, inputs, context);
+  const { with: values, errors } = compileWith(job.with, inputs, `Workflow "${name}"`, scopes.head, path, handled);
   const isGated = used.kind === "plan" && used.plan.jobs.values().some(hasGate);
   return {
-    work: { kind: "workflow", workflow: name, with: values, ...(isGated && { hasGate: true }) },
-    errors: [...useErrors(used, under(path, "uses")), ...errors],
+    work: {
+      kind: "workflow",
+      workflow: name,
+      with: values,
+      ...(artifacts.size > 0 && { artifacts }),
+      ...(isGated && { hasGate: true }),
+    },
+    errors: [...useErrors(used, under(path, "uses")), ...errors, ...artifactErrors],
   };
 }

@@ -14,6 +14,7 @@ export interface Workflow {
   /** Names of its inputs and of its variables. */
   readonly inputs: readonly string[];
   readonly variables: readonly string[];
+  readonly artifactInputs: readonly string[];
   readonly uses: Uses;
   readonly where: Where;
 }

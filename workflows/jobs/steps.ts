@@ -19,7 +19,7 @@ export const stepsJob: JobKind<StepsWork> = {
 };
 
 function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileContext): Work<CompiledWork<StepsWork>> {
-  const { jobs, graph, where, uses } = workflow;
+  const { where, uses } = workflow;
   const specs = job.steps ?? [];
   const errors: FieldError[] = [];
   const isImage = job.container !== undefined;
@@ -40,7 +40,7 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
   const withArtifacts = steps.map((step): StepPlan => {
     const spec = specs[step.index];
     if (spec?.artifacts === undefined) return step;
-    const { references, errors: wrong } = checkArtifacts(spec, id, step.path, { jobs, graph }, scopes.head);
+    const { references, errors: wrong } = checkArtifacts(spec, id, step.path, workflow, scopes.head);
     errors.push(...wrong);
     return { ...step, artifacts: references };
   });

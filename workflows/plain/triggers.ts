@@ -1,6 +1,7 @@
 import { type Static, type TProperties, type TSchema, Type } from "@sinclair/typebox";
+import { workflowInputTypes } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { duplicate } from "#api/validation/rule.ts";
+import { duplicate, invalid } from "#api/validation/rule.ts";
 import { isObject } from "#util/json.ts";
 import { type FieldError, under } from "../field-error.ts";
 import { listed, membersOf } from "../written-values.ts";
@@ -42,14 +43,14 @@ export type WebhookTrigger = Static<typeof WebhookTrigger>;
 
 const inputs = mapOf(
   optional({
-    type: oneOf("string", "number", "boolean", "choice"),
+    type: oneOf(...workflowInputTypes),
     required: Type.Boolean(),
     default: Type.Unknown(),
     options: Type.Array(text, { maxItems: 64 }),
     description: text,
   }),
 );
-const outputs = mapOf(Type.Object({ value: text, description: Type.Optional(text) }, closed()));
+const outputs = mapOf(optional({ value: text, from: text, description: text }));
 
 const On = optional(
   {
@@ -78,11 +79,23 @@ export function plainTriggers(spec: Spec, path = "spec", errors: FieldError[] = 
   const events = isObject(written) ? membersOf(written) : listed(written).map((event) => [event, null] as const);
   const map = Object.fromEntries(events.map(([event, value]) => [event, value ?? {}]));
   const on: Static<typeof On> = hasForm(On, map, { path: at, errors }) ? map : {};
+  // krt also reads files that have not been validated, in which an output can be null.
+  const declared = Object.entries({ ...on.workflow_call?.outputs, ...spec.outputs }).filter(([, output]) => output);
+  for (const [name, { value, from }] of declared) {
+    if ((value === undefined) !== (from === undefined)) continue;
+    const advice = "Use value to return a string, or from to return an artifact.";
+    errors.push(invalid(under(path, "outputs", name), "exactly one of value and from must be set", advice));
+  }
   return {
     schedule: on.schedule ?? [],
     webhook: on.webhook,
     inputs: { ...on.workflow_call?.inputs, ...on.workflow_dispatch?.inputs, ...spec.inputs },
-    outputs: { ...on.workflow_call?.outputs, ...spec.outputs },
+    outputs: Object.fromEntries(
+      declared.flatMap(([name, { value }]) => (value === undefined ? [] : [[name, { value }] as const])),
+    ),
+    artifactOutputs: new Map(
+      declared.flatMap(([name, { from }]) => (from === undefined ? [] : [[name, from] as const])),
+    ),
   };
 }
 

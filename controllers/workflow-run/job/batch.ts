@@ -40,7 +40,9 @@ function waitOfBatch({ metadata, spec, status }: Batch): ChildProgress["wait"] {
 function itemsOf(context: JobContext, { items, itemsFrom }: BatchWork): { ok: true; items?: Items } | NotBuilt {
   if (itemsFrom !== undefined) {
     const found = resolveReference(itemsFrom, "batch.itemsFrom", context.jobs, jobValuesOf(context));
-    return "ok" in found ? found : { ok: true, ...(found[0] && { items: { artifact: found[0].ref } }) };
+    if ("ok" in found) return found;
+    if (found[0] !== undefined) return { ok: true, items: { artifact: found[0].ref } };
+    return { ok: false, reason: "ArtifactMissing", message: "batch.itemsFrom names an input that was not set" };
   }
   if (items === undefined) return { ok: true };
   const text = evaluateTemplate(items, jobValuesOf(context));

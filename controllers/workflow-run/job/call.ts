@@ -4,10 +4,12 @@ import type { FailureCause } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { firstFailure, isBad, wasInterrupted } from "#machines/work/derive.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { resolveReference } from "#workflows/artifacts.ts";
 import { type ChildWorkflowRunInput, childWorkflowRun } from "#workflows/child-workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
+import type { InputValue } from "#workflows/inputs.ts";
 import { callOf, type WorkflowWork } from "#workflows/plan.ts";
-import type { ChildKind } from "./child-kind.ts";
+import type { ChildKind, NotBuilt } from "./child-kind.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
 
 /** The child of a job with `uses`. */
@@ -43,9 +45,7 @@ function failuresIn({ status }: WorkflowRun, relatives: readonly WorkflowRun[]):
   });
 }
 
-type Given =
-  | ({ readonly ok: true } & Pick<ChildWorkflowRunInput, "inputs" | "caller">)
-  | { readonly ok: false; readonly message: string };
+type Given = ({ readonly ok: true } & Pick<ChildWorkflowRunInput, "inputs" | "caller">) | NotBuilt;
 
 /** Returns the values that the job passes to the Workflow. */
 function inputsOf(context: JobContext): Given {
@@ -55,11 +55,16 @@ function inputsOf(context: JobContext): Given {
   } catch (error) {
     return { ok: false, message: `with: ${errorMessage(error)}` };
   }
-  const inputs: [string, string][] = [];
+  const inputs: [string, InputValue][] = [];
   for (const [name, template] of callOf(context.job)?.with ?? []) {
     const result = evaluateTemplate(template, jobValuesOf(context));
     if (!result.ok) return { ok: false, message: `with "${name}": ${result.message}` };
     inputs.push([name, result.value]);
+  }
+  for (const [name, source] of callOf(context.job)?.artifacts ?? []) {
+    const found = resolveReference(source, `with "${name}"`, context.jobs, jobValuesOf(context));
+    if ("ok" in found) return found;
+    if (found[0] !== undefined) inputs.push([name, found[0].ref]);
   }
   return { ok: true, inputs: Object.fromEntries(inputs) };
 }

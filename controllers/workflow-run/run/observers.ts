@@ -3,11 +3,12 @@ import { replacedAt } from "#api/replaced-run.ts";
 import { nextEvent, type Observers } from "#machines/lib/observe.ts";
 import { sumOfJobs } from "#machines/work/derive.ts";
 import { restoreWorkflowRun, type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run/machine.ts";
-import type { Shutdown, WorkflowRunFields } from "#machines/workflow-run/status.ts";
+import type { Outputs, Shutdown, WorkflowRunFields } from "#machines/workflow-run/status.ts";
 import { parseDuration } from "#util/duration.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
+import { resolveArtifactOutputs } from "#workflows/passed-artifacts.ts";
 import { jobValues } from "#workflows/values.ts";
 import { whySuperseded } from "../concurrency/memberships.ts";
 import { allOwned, deadlineOf, planIn, type RunContext, valuesOf } from "./context.ts";
@@ -92,11 +93,14 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
   },
   JOBS_SUCCEEDED(context, status) {
     if (sumOf(status) !== "Succeeded") return undefined;
-    const result = readOutputs(evaluateOutputs, context, status);
-    return result?.ok ? { outputs: result.outputs, now: context.now } : undefined;
+    const { values, artifacts, failure } = readOutputs(evaluateOutputs, context, status);
+    return values?.ok && !failure
+      ? { outputs: values.outputs, ...(artifacts && { artifacts }), now: context.now }
+      : undefined;
   },
   OUTPUTS_FAILED(context, status) {
-    const result = sumOf(status) === "Succeeded" ? readOutputs(evaluateOutputs, context, status) : undefined;
+    if (sumOf(status) !== "Succeeded") return undefined;
+    const { values, failure: result = values } = readOutputs(evaluateOutputs, context, status);
     if (result?.ok !== false) return undefined;
     return { reason: result.reason, message: result.message, ...outputsSoFar(context, status), now: context.now };
   },
@@ -128,9 +132,9 @@ export function whyDefinitionIsLost(context: RunContext, { snapshotRef }: Workfl
 }
 
 /** Returns the outputs that the run reports if it ends without success. */
-export function outputsSoFar(context: RunContext, status: WorkflowRunFields): { outputs?: Record<string, string> } {
-  const outputs = readOutputs(knownOutputs, context, status);
-  return { ...(outputs && { outputs }) };
+export function outputsSoFar(context: RunContext, status: WorkflowRunFields): Outputs {
+  const { values: outputs, artifacts } = readOutputs(knownOutputs, context, status);
+  return { ...(outputs && { outputs }), ...(artifacts && { artifacts }) };
 }
 
 const sumOf = ({ jobs = {} }: WorkflowRunFields) => sumOfJobs(Object.values(jobs));
@@ -139,11 +143,12 @@ function readOutputs<Result>(
   evaluate: (...args: Parameters<typeof knownOutputs>) => Result,
   context: RunContext,
   { jobs }: WorkflowRunFields,
-): Result | undefined {
+): { values?: Result } & ReturnType<typeof resolveArtifactOutputs> {
   const plan = planIn(context.source);
-  if (plan === undefined || jobs === undefined) return undefined;
+  if (plan === undefined || jobs === undefined) return {};
   const values = valuesOf(context);
-  return evaluate(plan.outputs, { ...values, jobs: jobValues(plan.order, jobs, values) });
+  const contexts = { ...values, jobs: jobValues(plan.order, jobs, values) };
+  return { values: evaluate(plan.outputs, contexts), ...resolveArtifactOutputs(plan.artifactOutputs, jobs, contexts) };
 }
 
 function displayNameOf(context: RunContext) {

@@ -16,7 +16,6 @@ import { emitWarning } from "#sdk/functions/removals.ts";
 import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions } from "#sdk/options.ts";
 import { sourceOf } from "#sdk/source/source.ts";
 import { decodeJson } from "#util/exact-json.ts";
-import type { FunctionRoute } from "../functions/client.ts";
 import { BatchFilesError, BatchStoppedError, batchInfoOf, changeBatch, mapTtlSeconds, retryBatch } from "./batches.ts";
 import { findFiles, uploadFiles } from "./input-files.ts";
 import { itemFields, jsonList } from "./items.ts";
@@ -100,7 +99,7 @@ export interface BatchClient {
 
 const folderOf = ({ outputDir }: ResultOptions) => (outputDir === undefined ? undefined : new OutputFolder(outputDir));
 
-export function batchClient({ context, once, route }: ClientDeps & { readonly route: FunctionRoute }): BatchClient {
+export function batchClient({ context, once, route }: ClientDeps): BatchClient {
   const { client, namespace, clock, random } = context;
   const get = (name: string) => withArchive(client).of(batches).get({ name, namespace });
 
@@ -117,10 +116,10 @@ export function batchClient({ context, once, route }: ClientDeps & { readonly ro
     if (needsResults && size === 0) return undefined;
     const program = await specOfWork(work, {
       read: async (path) => (await import("#sdk/functions/code-files.ts")).readCode(path),
-      store: (folder, runtime) => sourceOf(folder, route.functions.upload(runtime), { signal }),
+      store: (folder, runtime) => sourceOf(folder, route.upload(runtime), { signal }),
     });
     await checkRuntime(program.runtime, needsResults);
-    const send = route.functions.upload(program.runtime);
+    const send = route.upload(program.runtime);
     const fields = await (isFiles ? uploadFiles(list, send, signal) : itemFields(list, send, signal));
     const spec = { ...((isFiles || outputDir !== undefined) && { keepFiles: true }), ...program, ...fields };
     signal?.throwIfAborted();

@@ -8,6 +8,7 @@ import type { FunctionRoute } from "#sdk/functions/client.ts";
 import { apiServerBackend } from "#sdk/functions/client.ts";
 import type { CallRoute } from "#sdk/functions/functions.ts";
 import { cancelRun, createRun } from "#sdk/runs/runs.ts";
+import { uploadThroughApi } from "#sdk/source/upload.ts";
 import { taskOf } from "#sdk/tasks/task.ts";
 import { createOnce } from "./create-once.ts";
 import { waitFor } from "./wait.ts";
@@ -21,11 +22,13 @@ export function apiServerRoute(context: ClientContext, once: ClientContext, call
     },
     waitForTask: async (name, signal) => taskOf(await waitFor(runs, name, (run) => taskOf(run).done, signal, context)),
     abandonTask: async (name) => void (await cancelRun(name, "aborted by its creator", once).catch(() => {})),
+    // An upload handles a missing Pod itself.
+    upload: (runtime) => uploadThroughApi(once, runtime),
     download: (entry, path) =>
       createArtifacts({ ...once, files: systemDownloadFiles }).download(entry, path, { overwrite: true }),
     // A log resumes automatically, so it needs no retries.
     logContext: () => once,
-    functions: apiServerBackend(context, once),
+    functions: apiServerBackend(context),
     calls,
   };
 }

@@ -5,13 +5,13 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { functions } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
+import type { Route } from "#sdk/client-deps.ts";
 import type { LogOptions } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
 import { logLineOf, logOptionNames } from "#sdk/logs/log-lines.ts";
 import { rejectUnknownOptions } from "#sdk/options.ts";
 import { sourceOf } from "#sdk/source/source.ts";
-import { type SendUpload, uploadThroughApi } from "#sdk/source/upload.ts";
 import type { Route } from "../client-deps.ts";
 import { throwCallError } from "./call-error.ts";
 import { type FunctionCode, specOfCode } from "./code.ts";
@@ -91,10 +91,9 @@ export interface FunctionBackend extends Pick<FunctionClient, "deleteFunction"> 
   scale(name: string, scaling: Scaling): Promise<FunctionResource>;
   rollback(name: string, revision: number | undefined): Promise<FunctionResource>;
   awaitRollout(applied: FunctionResource, options: RolloutOptions): Promise<FunctionResource>;
-  upload(runtime: string): SendUpload;
 }
 
-export interface FunctionRoute extends Pick<Route, "logContext"> {
+export interface FunctionRoute extends Pick<Route, "logContext" | "upload"> {
   readonly functions: FunctionBackend;
   readonly calls: CallRoute;
 }
@@ -118,7 +117,7 @@ export function functionClient(route: FunctionRoute, namespace: string): Functio
         "from" in code
           ? await specOfCode(code, {
               read: async (path) => (await import("./code-files.ts")).readCode(path),
-              store: (folder, runtime) => sourceOf(folder, backend.upload(runtime), { ...(signal && { signal }) }),
+              store: (folder, runtime) => sourceOf(folder, route.upload(runtime), { ...(signal && { signal }) }),
             })
           : withRunDefaults(code);
       const deployed = await backend.deploy(name, spec, options);
@@ -148,8 +147,7 @@ function withRunDefaults(spec: RunSpec): RunSpec {
   return { ...spec, mode: { ...spec.mode, function: { installDependencies: false, ...spec.mode.function } } };
 }
 
-/** @param uploads a context without retries, because an upload handles a missing Pod itself */
-export function apiServerBackend(context: ClientContext, uploads: ClientContext): FunctionBackend {
+export function apiServerBackend(context: ClientContext): FunctionBackend {
   const { client, namespace } = context;
   return {
     async deploy(name, spec, options) {
@@ -159,7 +157,6 @@ export function apiServerBackend(context: ClientContext, uploads: ClientContext)
     scale: (name, scaling) => scaleFunction(name, scaling, context),
     rollback: (name, revision) => rollbackFunction(name, revision, context),
     awaitRollout: (applied, options) => awaitRollout(applied, context, options),
-    upload: (runtime) => uploadThroughApi(uploads, runtime),
     getFunction: (name) => client.of(functions).get({ name, namespace }),
     listFunctions: async () => [...(await listAll(client.of(functions), { namespace })).items],
     deleteFunction: (name) => deleteFunction(name, context),

@@ -6,8 +6,7 @@ import { type AppliedFunction, rolloutOf } from "#sdk/functions/manage.ts";
 import { emitWarning } from "#sdk/functions/removals.ts";
 import { isSettled, isSuperseded } from "#sdk/functions/rollout.ts";
 import type { Scaling } from "#sdk/functions/scaling.ts";
-import { uploadThroughGateway } from "#sdk/source/upload.ts";
-import type { Gateway, GatewayRequest } from "./gateway.ts";
+import type { GatewayRequest } from "./gateway.ts";
 import type { TaskApi } from "./task-api.ts";
 
 const scalingIn = ({ replicas, minReplicas, maxReplicas }: Scaling): Scaling => ({
@@ -17,7 +16,7 @@ const scalingIn = ({ replicas, minReplicas, maxReplicas }: Scaling): Scaling => 
 });
 
 /** Manages Functions through the gateway. */
-export function gatewayBackend(gateway: Gateway, api: TaskApi, namespace: string): FunctionBackend {
+export function gatewayBackend(api: TaskApi): FunctionBackend {
   const { at } = api;
   const write = (method: GatewayRequest["method"], path: string, body: object, signal?: AbortSignal) =>
     api.ask<AppliedFunction>({
@@ -58,7 +57,6 @@ export function gatewayBackend(gateway: Gateway, api: TaskApi, namespace: string
       const number = revision ?? rollbackTarget(await getFunction(name))?.number;
       return write("POST", at`/functions/${name}/rollback`, { revision: number });
     },
-    upload: (runtime) => uploadThroughGateway(gateway, namespace, runtime),
     listFunctions: async () =>
       (await api.ask<{ items: FunctionResource[] }>({ method: "GET", path: at`/function-resources` })).items,
     deleteFunction: async (name) => void (await api.ask({ method: "DELETE", path: at`/functions/${name}` })),

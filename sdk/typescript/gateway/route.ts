@@ -4,6 +4,7 @@ import { artifactNotReadable } from "#sdk/artifacts/find-artifact.ts";
 import type { Route } from "#sdk/client-deps.ts";
 import { NoClusterError } from "#sdk/cluster/connection.ts";
 import type { FunctionRoute } from "#sdk/functions/client.ts";
+import { uploadThroughGateway } from "#sdk/source/upload.ts";
 import { gatewayBackend } from "./function-api.ts";
 import type { Gateway } from "./gateway.ts";
 import type { TaskApi } from "./task-api.ts";
@@ -15,6 +16,7 @@ export function gatewayRoute(gateway: Gateway, tasks: TaskApi, namespace: string
     submitTask: (spec, options) => tasks.create("task", spec, options),
     waitForTask: (name, signal) => tasks.until(at`/tasks/${name}`, () => false, signal),
     abandonTask: (name) => tasks.cancelQuietly(name),
+    upload: (runtime) => uploadThroughGateway(gateway, namespace, runtime),
     download({ holder, job, name, ref }, to) {
       const path =
         job === undefined
@@ -33,7 +35,7 @@ export function gatewayRoute(gateway: Gateway, tasks: TaskApi, namespace: string
         advice,
       );
     },
-    functions: gatewayBackend(gateway, tasks, namespace),
+    functions: gatewayBackend(tasks),
     calls: gateway,
   };
 }

@@ -44,7 +44,10 @@ const neverIncluded: readonly (readonly [RegExp, string])[] = [
 export const trimAdvice = "list the files that the program does not need in .gitignore";
 
 /** Lists the files in a fixed order, and follows symbolic links that stay inside the folder. @throws SourceFolderError */
-export async function listFolder(directory: string): Promise<{ files: SourceFile[]; leftOut: LeftOut[] }> {
+export async function listFolder(
+  directory: string,
+  gitignore: boolean,
+): Promise<{ files: SourceFile[]; leftOut: LeftOut[] }> {
   const root = await realpath(directory);
   if (!(await stat(root)).isDirectory()) throw new SourceFolderError(`${directory} is not a folder`);
   const files: SourceFile[] = [];
@@ -54,7 +57,7 @@ export async function listFolder(directory: string): Promise<{ files: SourceFile
   /** @param parents the real paths of the directories that lead here, ending with the directory to list */
   async function walk(parents: readonly string[], prefix: string, inherited: readonly Rules[]): Promise<void> {
     const here = parents.at(-1) ?? root;
-    const rules = [...inherited, ...(await rulesIn(here, "", prefix.length))];
+    const rules = gitignore ? [...inherited, ...(await rulesIn(here, "", prefix.length))] : [];
     const names = (await readdir(here)).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
     for (const name of names) {
       const path = prefix + name;

@@ -17,6 +17,7 @@ export interface PackedFolder {
 }
 
 const compressBytes = 1024 * 1024;
+const gitignoreAdvice = /(, or|;) list [a-z ]+ in \.gitignore$/;
 
 /**
  * Packs a folder. The archive depends only on the paths, contents and executable bits of the files, so an unchanged folder gives the
@@ -24,15 +25,17 @@ const compressBytes = 1024 * 1024;
  *
  * @throws SourceFolderError
  */
-export async function packFolder(directory: string): Promise<PackedFolder> {
+export async function packFolder(directory: string, { gitignore = true } = {}): Promise<PackedFolder> {
   try {
-    const { files, leftOut } = await listFolder(directory);
+    const { files, leftOut } = await listFolder(directory, gitignore);
     if (files.length === 0) {
       const detail = describeLeftOut({ leftOut });
       throw new SourceFolderError(`${directory} has no files${detail === undefined ? "" : ` to include; ${detail}`}`);
     }
     return { archive: await archiveOf(directory, files), files: files.map(({ path }) => path), leftOut };
   } catch (cause) {
+    if (cause instanceof SourceFolderError && !gitignore)
+      throw new SourceFolderError(cause.message.replace(gitignoreAdvice, ""));
     if (!(cause instanceof Error && "syscall" in cause)) throw cause;
     throw new SourceFolderError(`could not read the folder ${directory}: ${cause.message}`, { cause });
   }

@@ -2,6 +2,7 @@
 
 import type { LogLine } from "#api/gateway/tasks.ts";
 import type { Gate, WorkflowRunInfo } from "#api/gateway/workflows.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
@@ -28,7 +29,7 @@ import { readWorkflowLog } from "./log.ts";
 
 /** The settings of a new WorkflowRun. */
 export interface WorkflowSettings {
-  /** Values for the Workflow's inputs, by name. */
+  /** Values for the Workflow's inputs, by name. For an artifact input, pass the result of `uploadArtifact`. */
   readonly inputs?: Readonly<Record<string, unknown>> | undefined;
   /** The maximum number of jobs that run at the same time. */
   readonly parallelism?: number | undefined;
@@ -58,6 +59,17 @@ export interface WorkflowClient extends ActionClient, ArchiveClient {
     workflow: string | WorkflowRunSpec,
     options?: WorkflowSettings & SubmitOptions,
   ): Promise<WorkflowRunInfo>;
+  /**
+   * Uploads a local file or folder to the artifact store of a Runtime. Pass the result as an artifact input within an hour.
+   * A folder is uploaded without `.git`, `node_modules`, virtual environments and `.env` files.
+   *
+   * @throws SourceFolderError if the path is empty or exceeds 64 MiB, for a folder after compression
+   * @throws StatusError with code 409 if the Runtime has no artifact store
+   */
+  uploadArtifact(
+    path: string,
+    options: { readonly runtime: string; readonly signal?: AbortSignal | undefined },
+  ): Promise<ArtifactRef>;
   /** Returns the current state of a WorkflowRun. A run that has left the cluster is read from the archive. */
   getWorkflowRun(name: string): Promise<WorkflowRunInfo>;
   /** Lists the WorkflowRuns in the namespace, oldest first. */
@@ -170,6 +182,13 @@ export function workflowClient({ context: live, once, route }: ClientDeps): Work
     async submitWorkflow(workflow, options = {}) {
       rejectUnknownOptions(options, [...settingNames, ...submitOptionNames]);
       return submit(workflow, options);
+    },
+    async uploadArtifact(path, options) {
+      if (!options?.runtime)
+        throw new TypeError("runtime is required; specify a Runtime of the jobs that read the artifact");
+      rejectUnknownOptions(options, ["runtime", "signal"]);
+      const { readLocalArtifact, uploadArtifact } = await import("#sdk/artifacts/upload-artifact.ts");
+      return uploadArtifact(await readLocalArtifact(path), route.upload(options.runtime), options);
     },
     async listWorkflowRuns(options = {}) {
       const { items } = await listAll(client.of(workflowRuns), { namespace, labelSelector: labelSelectorOf(options) });

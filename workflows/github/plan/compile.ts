@@ -49,6 +49,10 @@ export function* compileGithub(
   yield* uses.prepare(spec.jobs);
   const { graph, errors: graphErrors } = buildGraph(jobs, jobsPath);
   const { inputs, errors: inputErrors } = compileInputs(on.inputs, under(path, "inputs"), { allowAnyName: true });
+  if (on.artifactOutputs.size > 0 || inputs.values().some(({ type }) => type === "artifact")) {
+    const advice = "Use actions/upload-artifact and actions/download-artifact.";
+    errors.push(forbidden(path, "a GitHub workflow cannot have artifact inputs or outputs", advice));
+  }
   const ids = graph.order.map((id) => [id, under(jobsPath, id)] as const);
   errors.push(...graphErrors, ...inputErrors, ...checkIdentifiers("job", ids));
   errors.push(...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(path, "on", "schedule", at))));

@@ -1,0 +1,44 @@
+/** Adapter: uploads a local file or folder as an artifact. */
+import { readFile, stat } from "node:fs/promises";
+import { basename, resolve } from "node:path";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import { maxUploadBytes } from "#api/upload-api.ts";
+import { failure, StatusError } from "#kube/transport.ts";
+import { type PackedFolder, packFolder, SourceFolderError } from "#sdk/source/pack-folder.ts";
+import { type SendUpload, type UploadOptions, upload } from "#sdk/source/upload.ts";
+
+export interface LocalArtifact extends Pick<PackedFolder, "leftOut"> {
+  readonly content: Uint8Array;
+  readonly description: Pick<ArtifactRef, "name" | "type" | "executable">;
+}
+
+/** @throws SourceFolderError if the path is empty or exceeds a limit; the error of the file system if it cannot be read */
+export async function readLocalArtifact(path: string): Promise<LocalArtifact> {
+  const [name, info] = [basename(resolve(path)), await stat(path)];
+  if (info.isDirectory()) {
+    // Data is often listed in .gitignore.
+    const { archive, leftOut } = await packFolder(path, { gitignore: false });
+    return { content: archive, description: { name, type: "Directory" }, leftOut };
+  }
+  if (!info.isFile()) throw new SourceFolderError(`${path} is not a regular file or a folder`);
+  if (info.size === 0 || info.size > maxUploadBytes) {
+    const limits = `1 byte to ${maxUploadBytes / 2 ** 20} MiB`;
+    throw new SourceFolderError(`${path} has ${info.size} bytes, but an uploaded file must have ${limits}`);
+  }
+  const description = { name, type: "File", ...((info.mode & 0o100) !== 0 && { executable: true }) } as const;
+  return { content: await readFile(path), description, leftOut: [] };
+}
+
+/** @throws StatusError, such as 409 if the Runtime has no artifact store; TransportError */
+export async function uploadArtifact(
+  { content, description }: LocalArtifact,
+  send: SendUpload,
+  options: UploadOptions = {},
+): Promise<ArtifactRef> {
+  const uploaded = await upload(content, send, options);
+  const { stored } = await send(uploaded, options.signal);
+  if (stored !== undefined) return { ...description, ...stored, ...uploaded };
+  const message =
+    "the Runtime did not report the location of the upload; upgrade kruntimes, and wait for the Runtime's new Pods";
+  throw new StatusError(failure(409, "Conflict", message));
+}
