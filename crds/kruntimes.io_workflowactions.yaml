@@ -186,6 +186,28 @@ spec:
                       type: object
                       maxProperties: 64
                       x-kubernetes-preserve-unknown-fields: true
+                skip:
+                  description: Parameters for the `Skip` action, which requires permission to create WorkflowRuns.
+                  type: object
+                  required:
+                    - nodeFieldSelector
+                  properties:
+                    nodeFieldSelector:
+                      description: Field selector that matches failed or cancelled jobs, for example `name=test.2`.
+                      type: string
+                      minLength: 1
+                      maxLength: 1024
+                    outputParameters:
+                      description: Values for the outputs of each skipped job, by name.
+                      type: object
+                      maxProperties: 64
+                      additionalProperties:
+                        type: string
+                        maxLength: 8192
+                    message:
+                      description: Human-readable explanation of why the jobs are skipped.
+                      type: string
+                      maxLength: 1024
                 requester:
                   description: The authenticated user who created the WorkflowAction. The webhook sets this field, and it cannot be forged or changed. It is absent if the webhook was unavailable.
                   type: object

@@ -585,7 +585,7 @@ spec:
                         description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                       concurrency:
-                        description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress, queue}`.
+                        description: Concurrency group, in which one run or job is in progress at a time, or up to `limit`. Specify the group's name, or `{group, limit, cancel-in-progress, queue}`.
                         x-kubernetes-preserve-unknown-fields: true
                       environment:
                         description: Not supported. An object that sets this field is rejected.
@@ -870,6 +870,10 @@ spec:
                         type: string
                         enum:
                           - max
+                      limit:
+                        description: Maximum number of members in progress, including this run or job. Defaults to 1.
+                        type: integer
+                        minimum: 1
                       joinTime:
                         description: Time at which the run or job joined the group.
                         type: string
@@ -887,7 +891,11 @@ spec:
                   description: True if the run is suspended, so that nothing new starts.
                   type: boolean
                 attempt:
-                  description: Number of the current attempt. Each Retry increments it.
+                  description: Number of the current attempt. Each Retry or Skip increments it.
+                  type: integer
+                  minimum: 1
+                callerAttempt:
+                  description: Attempt of the calling job that last continued this child run.
                   type: integer
                   minimum: 1
                 inputs:
@@ -1007,13 +1015,20 @@ spec:
                         type: string
                         format: date-time
                       attempt:
-                        description: Attempt of the run. For a Retry, this is the new attempt.
+                        description: Attempt of the run. For a Retry or a Skip, this is the new attempt.
                         type: integer
                         minimum: 1
                       gates:
                         description: Gates that were approved or rejected.
                         type: string
                         maxLength: 512
+                      jobs:
+                        description: Jobs that a Skip action skipped.
+                        type: string
+                        maxLength: 512
+                      suppliedOutputs:
+                        description: True if a Skip action supplied outputs.
+                        type: boolean
                       fromFailedStep:
                         description: True if a Retry continued a job from its failed step.
                         type: boolean
@@ -1021,7 +1036,7 @@ spec:
                         description: True if a Retry changed the value of an input.
                         type: boolean
                 inputsChangedBy:
-                  description: Users who have changed an input with a Retry. `<unknown>` represents users who were not recorded.
+                  description: Users who have changed an input with a Retry, or supplied outputs with a Skip. `<unknown>` represents users who were not recorded.
                   type: array
                   maxItems: 33
                   x-kubernetes-list-type: atomic
@@ -1194,6 +1209,22 @@ spec:
                             description: The earlier workspace in which this attempt continues, if the Retry set `fromFailedStep`.
                             type: string
                             maxLength: 253
+                          call:
+                            description: The earlier child WorkflowRun that this attempt continues, with its successful jobs.
+                            type: object
+                            required:
+                              - name
+                            properties:
+                              name:
+                                description: Name of the child WorkflowRun.
+                                type: string
+                                maxLength: 63
+                              failedItems:
+                                description: True if the Retry set `failedItems`.
+                                type: boolean
+                              fromFailedStep:
+                                description: True if the Retry set `fromFailedStep`.
+                                type: boolean
                           batch:
                             description: The earlier Batch that this attempt continues, if the Retry set `failedItems`.
                             type: object
@@ -1275,8 +1306,12 @@ spec:
                         type: string
                         format: date-time
                       continued:
-                        description: True if the job failed, but continue-on-error prevents it from failing the run.
+                        description: True if the job failed, but continue-on-error or a Skip action prevents it from failing the run.
                         type: boolean
+                      skippedBy:
+                        description: Authenticated user who skipped the job with a Skip action. Not set if the user is unknown.
+                        type: string
+                        maxLength: 512
                       noRetry:
                         description: True if work in the job's child WorkflowRun or Batch was rejected, stopped or replaced. No `retry` setting repeats such a job or its callers.
                         type: boolean

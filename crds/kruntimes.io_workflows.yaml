@@ -595,7 +595,7 @@ spec:
                         description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                       concurrency:
-                        description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress, queue}`.
+                        description: Concurrency group, in which one run or job is in progress at a time, or up to `limit`. Specify the group's name, or `{group, limit, cancel-in-progress, queue}`.
                         x-kubernetes-preserve-unknown-fields: true
                       environment:
                         description: Not supported. An object that sets this field is rejected.
@@ -651,7 +651,7 @@ spec:
                   description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
                 concurrency:
-                  description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress, queue}`.
+                  description: Concurrency group, in which one run or job is in progress at a time, or up to `limit`. Specify the group's name, or `{group, limit, cancel-in-progress, queue}`.
                   x-kubernetes-preserve-unknown-fields: true
                 timeout:
                   description: Maximum duration of each run, unless the WorkflowRun sets `spec.timeout`.

@@ -1,4 +1,4 @@
-import { Type } from "@sinclair/typebox";
+import { type Static, Type } from "@sinclair/typebox";
 import { invalid } from "#api/validation/rule.ts";
 import { compileFlag } from "./compile-common.ts";
 import { compileTemplate } from "./expressions/compile.ts";
@@ -10,13 +10,36 @@ import type { ConcurrencyPlan } from "./plan.ts";
 const Form = Type.Object(
   {
     group: Type.String({ minLength: 1, maxLength: 1024 }),
+    limit: Type.Optional(Type.Unknown()),
     "cancel-in-progress": Type.Optional(Type.Unknown()),
     queue: Type.Optional(Type.String({ pattern: "^(single|max)$" })),
   },
-  closed("a group name, or a map with group, cancel-in-progress and queue (single or max)"),
+  closed("a group name, or a map with group, limit, cancel-in-progress and queue (single or max)"),
 );
 
 export const queueConflict = "queue: max cannot be combined with cancel-in-progress: true";
+
+const maxLimit = 1000;
+
+/** Returns why the value of `limit` is invalid, or undefined if it is valid. */
+export const limitProblem = (value: string): string | undefined =>
+  /^[1-9]\d*$/.test(value) && Number(value) <= maxLimit
+    ? undefined
+    : `limit must be an integer from 1 to ${maxLimit}, but is ${JSON.stringify(value.slice(0, 40))}`;
+
+function compileLimit(spec: Static<typeof Form>, scope: Scope, path: string): ReturnType<typeof compileTemplate> {
+  const text = typeof spec.limit === "string" ? spec.limit : JSON.stringify(spec.limit);
+  const compiled = compileTemplate(text, scope, path);
+  const errors = [...compiled.errors];
+  const problem = text.includes("${{") ? undefined : limitProblem(text);
+  if (problem !== undefined)
+    errors.push(invalid(path, problem, "Specify a number, or an expression that returns one."));
+  if (spec.queue === "single" || spec["cancel-in-progress"]) {
+    const conflict = "limit cannot be combined with cancel-in-progress or queue: single";
+    errors.push(invalid(path, conflict, "Remove one of them. A run or job with a limit always waits in line."));
+  }
+  return { ...compiled, errors };
+}
 
 /**
  * Compiles the `concurrency` of a workflow or job.
@@ -36,8 +59,14 @@ export function compileConcurrency(
   if (spec.queue === "max" && cancels.flag === true)
     errors.push(invalid(under(path, "queue"), queueConflict, "Remove one of them."));
   const queue = spec.queue === undefined ? {} : { queue: { text: spec.queue, expressions: [] } };
+  const limit = spec.limit === undefined ? undefined : compileLimit(spec, scope, under(path, "limit"));
   return {
-    concurrency: { group: group.template, cancelInProgress: cancels.flag, ...queue },
-    errors: [...errors, ...group.errors, ...cancels.errors],
+    concurrency: {
+      group: group.template,
+      cancelInProgress: cancels.flag,
+      ...queue,
+      ...(limit && { limit: limit.template }),
+    },
+    errors: [...errors, ...group.errors, ...cancels.errors, ...(limit?.errors ?? [])],
   };
 }

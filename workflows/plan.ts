@@ -33,6 +33,8 @@ export interface ConcurrencyPlan {
   readonly cancelInProgress: Flag;
   /** Evaluates to `single` or `max`. */
   readonly queue?: Template;
+  /** Evaluates to the number of members that can be in progress together. */
+  readonly limit?: Template;
   /** Returns the repository that the group belongs to. Without one, the group applies to the whole namespace. */
   repository?(values: ContextValues): string | undefined;
 }

@@ -113,7 +113,7 @@ export const Concurrency = () =>
   Type.Optional(
     AnyValue({
       description:
-        "Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress, queue}`.",
+        "Concurrency group, in which one run or job is in progress at a time, or up to `limit`. Specify the group's name, or `{group, limit, cancel-in-progress, queue}`.",
     }),
   );
 

@@ -389,6 +389,12 @@ export const ConcurrencyStatus = Type.Object({
       description: "If set, the run or job waits behind other pending members instead of replacing them.",
     }),
   ),
+  limit: Type.Optional(
+    Type.Integer({
+      description: "Maximum number of members in progress, including this run or job. Defaults to 1.",
+      minimum: 1,
+    }),
+  ),
   joinTime: Time("Time at which the run or job joined the group."),
   reason: Type.Optional(
     Enum(["ConcurrencyDeadlock"], {

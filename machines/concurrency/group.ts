@@ -1,9 +1,9 @@
-/** Decides which member of a concurrency group is next, and when the group is free. */
+/** Decides which members of a concurrency group are next, and when the group is free. */
 import type { ConcurrencyStatus } from "#api/kinds/workflow-run.ts";
 
-export interface GroupMember extends Pick<ConcurrencyStatus, "phase" | "cancelInProgress" | "queue"> {
+export interface GroupMember extends Pick<ConcurrencyStatus, "phase" | "cancelInProgress" | "queue" | "limit"> {
   readonly name: string;
-  /** The member was first in an earlier reconcile, whose status write may not be visible yet. */
+  /** The member was admitted in an earlier reconcile, whose status write may not be visible yet. */
   readonly isReserved?: boolean;
 }
 
@@ -32,26 +32,42 @@ export interface GroupFacts extends PreviousWork {
   readonly cycle?: readonly { readonly name: string; readonly group: string }[] | undefined;
 }
 
-/** Returns the member that holds the group, or is next to hold it. `members` is sorted by age. */
-export const firstOf = <Member extends Omit<GroupMember, "name">>(members: readonly Member[]): Member | undefined =>
-  members.find(({ phase }) => phase !== "Pending") ?? members.find(({ isReserved }) => isReserved) ?? members[0];
+/**
+ * Returns the members that hold the group, or are next to hold it. `members` is sorted by age. The lowest limit among the admitted
+ * members applies. No member overtakes another, so a member with a low limit cannot starve.
+ */
+export function admittedOf<Member extends Omit<GroupMember, "name">>(members: readonly Member[]): Member[] {
+  const admitted = members.filter(({ phase }) => phase !== "Pending");
+  const waiting = members.filter(({ phase }) => phase === "Pending");
+  let limit = lowestLimit(admitted);
+  for (const next of [...waiting.filter((one) => one.isReserved), ...waiting.filter((one) => !one.isReserved)]) {
+    limit = Math.min(limit, next.limit ?? 1);
+    if (admitted.length >= limit) break;
+    admitted.push(next);
+  }
+  return admitted;
+}
 
-const firstIn = ({ older, own, newer }: GroupFacts) => firstOf([...older, ...(own ? [own] : []), ...newer]);
+export const lowestLimit = (members: readonly Pick<GroupMember, "limit">[]): number =>
+  members.reduce((lowest, { limit = 1 }) => Math.min(lowest, limit), Number.POSITIVE_INFINITY);
 
-/** Names the other member that holds the group, or is next to hold it. */
+const admittedIn = ({ older, own, newer }: GroupFacts) => admittedOf([...older, ...(own ? [own] : []), ...newer]);
+
+/** Names a member that this member has to wait for. */
 export function memberAhead(group: GroupFacts): string | undefined {
-  const first = firstIn(group);
-  return first === group.own ? group.legacyMember : first?.name;
+  const admitted = admittedIn(group);
+  return group.own && admitted.includes(group.own) ? group.legacyMember : admitted[0]?.name;
 }
 
 export function waitingAhead(group: GroupFacts): number {
-  const first = firstIn(group);
-  return group.older.filter((member) => member !== first).length;
+  const admitted = admittedIn(group);
+  return group.older.filter((member) => !admitted.includes(member)).length;
 }
 
 /** Returns the newest member that cancels this member, or takes its place as the only waiting member. */
 export function successorIn(group: GroupFacts): GroupMember | undefined {
-  const ahead = memberAhead(group);
+  // A member with a limit keeps its place in line.
+  const ahead = group.own?.limit === undefined ? memberAhead(group) : undefined;
   return group.newer.findLast(
     ({ name, cancelInProgress, queue }) =>
       cancelInProgress || (ahead !== undefined && name !== ahead && queue !== "max"),

@@ -34,6 +34,9 @@ const where = ({ group }: Pick<Fields, "group">) => `concurrency group "${group}
 
 function wait(fields: Fields, group: GroupFacts): Fields {
   const first = memberAhead(group);
+  // Naming another member would rewrite the status of every member in a long line whenever the line moves.
+  if (first !== undefined && group.own?.limit !== undefined)
+    return setMessage(fields, { message: `waiting for a free slot in ${where(fields)} (limit: ${group.own.limit})` });
   const message =
     first === undefined
       ? `waiting for ${leftoverIn(group)} of the previous member of ${where(fields)} to end`
@@ -70,10 +73,13 @@ export const concurrencyMachine = setup({
     /** An enclosing job or run is in the same group. */
     parentIsInSameGroup: ({ context }, { enclosingGroups }: GroupFacts) =>
       isDeadlocked(context.status, enclosingGroups),
-    /** The member specifies `queue: max` and has to wait, but the queue is at its limit. */
+    /** The member specifies `queue: max` without a `limit` and has to wait, but the queue is full. */
     queueIsFull: ({ context }, group: GroupFacts) =>
-      memberAhead(group) !== undefined && context.status.queue === "max" && waitingAhead(group) >= maxQueued,
-    /** A newer member specifies cancel-in-progress, or both members wait and the newer member does not specify `queue: max`. */
+      memberAhead(group) !== undefined &&
+      context.status.queue === "max" &&
+      group.own?.limit === undefined &&
+      waitingAhead(group) >= maxQueued,
+    /** A newer member specifies cancel-in-progress, or both members wait without a `limit` and the newer member does not specify `queue: max`. */
     newerMemberReplacesIt: (_, group: GroupFacts) => isReplaced(group),
     /** A newer member replaces this member, or an enclosing job or run turns out to be in the same group. */
     replacedOrDeadlocked: ({ context }, group: GroupFacts) =>
@@ -85,15 +91,15 @@ export const concurrencyMachine = setup({
       awaitsPreviousWork(group) && isNewWait(context.status, group),
     /** A previous member has left an unfinished child or an abandoned workspace, or a Run was deleted less than 10 seconds ago. */
     previousWorkMayBeRunning: (_, group: GroupFacts) => awaitsPreviousWork(group),
-    /** No other member is in progress or ahead of this member. */
-    isFirstInGroup: (_, group: GroupFacts) => memberAhead(group) === undefined,
+    /** This member and all members ahead of it can be in progress together, within each member's limit. The default limit is 1. */
+    groupHasFreeSlot: (_, group: GroupFacts) => memberAhead(group) === undefined,
     /** The status does not name what the member is waiting for yet. */
     waitMessageChanged: ({ context }, group: GroupFacts) => isNewWait(context.status, group),
   },
 }).createMachine({
   id: "concurrency",
   description:
-    "In a concurrency group, at most one run or job is in progress. By default, at most one is pending. Each member leaves the group when it finishes.",
+    "In a concurrency group, at most `limit` runs or jobs are in progress. By default, one is in progress and one is pending. Each member leaves the group when it finishes.",
   context: { status: { group: "", joinTime: "" } },
   initial: "Pending",
   states: {
@@ -147,10 +153,10 @@ export const concurrencyMachine = setup({
             meta: { writer: "controller" },
           },
           {
-            guard: { type: "isFirstInGroup", params: ({ event }) => event },
+            guard: { type: "groupHasFreeSlot", params: ({ event }) => event },
             target: "InProgress",
             actions: write(proceed),
-            description: "No other run or job in the group is ahead of this one.",
+            description: "The run or job is next in line, and the group is below its limit.",
             meta: { writer: "controller" },
           },
           {
@@ -163,7 +169,7 @@ export const concurrencyMachine = setup({
       },
     },
     InProgress: {
-      description: "The run or job is in progress. Others in the group wait until it finishes.",
+      description: "The run or job is in progress. It keeps its slot in the group until it finishes.",
       on: {
         GROUP_SEEN: {
           guard: { type: "replacedOrDeadlocked", params: ({ event }) => event },

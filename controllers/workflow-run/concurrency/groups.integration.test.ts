@@ -236,3 +236,73 @@ test("a cycle that cancel-in-progress resolves is not a deadlock", async () => {
   const ends = await nested(jobAndCall, ["ab", "ba"], concurrency);
   expect(ends).toMatchObject([{ reason: "Superseded" }, { phase: "Succeeded" }]);
 });
+
+test.each(levels)("with a limit, each %s waits for a free slot", async (_, __, spec) => {
+  const { inTurn, ends, all } = await world(spec({ group: "g", limit: 2 }));
+  await inTurn(..."abcde");
+  expect((await all())[2]?.status?.waiting?.message).toContain('a free slot in concurrency group "g" (limit: 2)');
+  expect(await ends()).toEqual([2, ...Array(5).fill("Succeeded")]);
+  const times = (await all()).map(({ status }) => status?.completionTime);
+  expect(times).toEqual(times.toSorted());
+});
+
+test("simultaneous runs do not exceed the limit", async () => {
+  const { create, ends } = await world({ concurrency: { group: "g", limit: 3 }, jobs: { a: waits("1m") } });
+  await Promise.all([..."abcdefgh"].map((name) => create(name)));
+  expect(await ends()).toEqual([3, ...Array(8).fill("Succeeded")]);
+});
+
+test("with a limit, 200 instances wait, and start in the order of the matrix", async () => {
+  const strategy = { matrix: { n: Array.from({ length: 200 }, (_, index) => index) } };
+  const { inTurn, plane } = await world(
+    { jobs: { a: { uses: "inner", concurrency: { group: "g", limit: 4 }, strategy } } },
+    { inner: { jobs: { a: waits("1m") } } },
+  );
+  await inTurn("a");
+  await plane.elapse(90_000);
+  const members = (await plane.find(workflowRuns, "a"))?.status?.concurrency ?? [];
+  expect(members.filter(({ phase }) => phase !== "Pending").map(({ job }) => job)).toEqual([
+    "a.4",
+    "a.5",
+    "a.6",
+    "a.7",
+  ]);
+  expect(members).toHaveLength(196);
+});
+
+const shared = { limit: 3 };
+test.each([
+  ["the lowest limit applies", [{ limit: "${{ 2 }}" }, shared, shared], [0, 0, 1]],
+  ["a member without a limit runs alone, and is not overtaken", [shared, {}, shared, shared], [0, 1, 2, 2]],
+  ["a waiting member with a limit is not replaced", [{}, shared, {}], [0, 1, 2]],
+  ["cancel-in-progress stops all", [shared, shared, { "cancel-in-progress": true }], ["Superseded", "Superseded", 0]],
+  ["an invalid limit fails only its job", [{ limit: "${{ 0 }}" }, shared], ["ExpressionFailed", 0]],
+])("in a group with different settings, %s", async (_, policies, startMinutes) => {
+  const { plane, ends, all } = await world({ jobs: { a: waits("1m") } });
+  const start = plane.clock.now();
+  for (const [index, policy] of policies.entries()) {
+    const jobs = { a: waits("1m", { concurrency: { group: "g", ...policy } }) };
+    await plane.create(workflowRuns, { metadata: { name: `run-${index}`, namespace }, spec: { jobs } });
+    await plane.elapse(1000);
+  }
+  await ends();
+  const minuteOf = (time = "") => Math.round((Date.parse(time) - start) / 60_000);
+  expect((await all()).map(({ status }) => status?.reason ?? minuteOf(status?.jobs?.a?.startTime))).toEqual(
+    startMinutes,
+  );
+});
+
+test.each([
+  ["a free slot", ["ab", "ba"], []],
+  ["a holder outside the cycle", ["ab", "ab2", "ba", "bc"], []],
+  ["cancelling only the newest member", ["ab", "ab2", "ba", "ba2"], [3]],
+])("a cycle of groups with a limit is resolved by %s", async (_, pairs, failed) => {
+  const [first, second] = [outer, inner].map((group) => ({ group, limit: 2 }));
+  for (const ci of [
+    { concurrency: first, jobs: later(waits("1s", { concurrency: second })) },
+    { jobs: { a: { ...call("middle"), concurrency: first } } },
+  ]) {
+    const ends = await nested(ci, pairs, second);
+    expect(ends.flatMap((status, index) => (status?.phase === "Succeeded" ? [] : index))).toEqual(failed);
+  }
+});

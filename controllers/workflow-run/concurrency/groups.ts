@@ -6,7 +6,7 @@ import { labels } from "#api/labels.ts";
 import { groupsOf, type Informers } from "#controllers/informers.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
-import { firstOf } from "#machines/concurrency/group.ts";
+import { admittedOf } from "#machines/concurrency/group.ts";
 import {
   type ConcurrencyEvent,
   concurrencyMachine,
@@ -21,7 +21,7 @@ import { familyOf, isNeededBy } from "../run/family.ts";
 import { findDeadlocks, type Waiter } from "./deadlocks.ts";
 import { legacyGroupName } from "./group-name.ts";
 import { watchLeftovers } from "./leftovers.ts";
-import { byAge, groupKeyOf, groupsAround, idOf, type Member, membersOf } from "./members.ts";
+import { byAge, groupKeyOf, groupsAround, idOf, type Member, memberAbove, memberAround, membersOf } from "./members.ts";
 import { groupFacts, groupObservers, type ObservedGroup } from "./observe-group.ts";
 
 /** The events that are due for a run's stored group memberships, by job. The key `undefined` is the run itself. */
@@ -52,20 +52,19 @@ export function watchGroups(
 ): (run: WorkflowRun, time: ReconcileTime) => ObservedGroup[] {
   const cache = informers.workflowRuns;
   const family = familyOf(informers);
-  /** The member that was allowed to proceed, by group. Other runs are reconciled while that is being written. */
-  const reserved = new Map<string, string>();
+  /** The members that were allowed to proceed, by group. Other runs are reconciled while that is being written. */
+  const reserved = new Map<string, ReadonlySet<string>>();
   const workBefore = watchLeftovers(informers, clock, (key) => {
-    const first = firstOf(membersIn(key));
-    if (first?.phase === "Pending") wake(first.run);
+    for (const { phase, run } of admittedOf(membersIn(key))) if (phase === "Pending") wake(run);
   });
 
   cache.onChange((old, next) => {
     const run = next ?? old;
     if (run === undefined || jsonEqual(relevantFields(old), relevantFields(next))) return;
     for (const key of new Set([old, next].flatMap((member) => (member === undefined ? [] : groupsOf(member))))) {
-      const members = membersIn(key);
-      if (members.length === 0) reserved.delete(key);
-      for (const member of members) wake(member.run);
+      const line = lineOf(membersIn(key));
+      if (line.members.length === 0) reserved.delete(key);
+      for (const member of line.members) if (!isUnaffected(member, line)) wake(member.run);
     }
     const legacy = new Set(old?.status?.trigger && membersOf(old).map(({ group }): string | undefined => group));
     for (const waiter of legacy.size === 0 ? [] : cache.byIndex("waitsForGroup", run.metadata.namespace ?? ""))
@@ -97,13 +96,12 @@ export function watchGroups(
       .byIndex("group", key)
       .flatMap(membersOf)
       .filter((member) => groupKeyOf(member) === key && !isDeadlocked(member, enclosingGroups(member)))
-      .map((member) => ({ ...member, isReserved: idOf(member) === reserved.get(key) }))
+      .map((member) => ({ ...member, isReserved: reserved.get(key)?.has(idOf(member)) === true }))
       .sort(byAge);
   }
 
   /** Whether a member of the group is about to be replaced. */
-  function isChanging(key: string): boolean {
-    const members = membersIn(key);
+  function isChanging(members: readonly Member[]): boolean {
     return members.some(
       (member) =>
         member.phase !== "Cancelling" && isReplaced(groupFacts({ own: member, members, enclosingGroups: [] })),
@@ -119,16 +117,20 @@ export function watchGroups(
       .filter(
         (member) => member.phase === "Pending" && member.blocks.length > 0 && !isDeadlocked(member, member.blocks),
       );
-    // The check is expensive, and there is rarely a cycle.
-    const cycles = findDeadlocks(waiters, () => true);
-    return cycles.size === 0 ? cycles : findDeadlocks(waiters, keepsWaiting);
+    const membersNamed = memoize((group) => membersIn(groupKeyOf({ run, group })));
+    const changes = memoize((group) => isChanging(membersNamed(group)));
+    return findDeadlocks(waiters, {
+      membersIn: membersNamed,
+      holderOf: (waiter, members) =>
+        memberAround(waiter.run, undefined, members) ?? memberAbove(waiter.run, members, family),
+      keepsWaiting: (waiter) => !awaitsStop(waiter.run) && ![waiter.group, ...waiter.blocks].some(changes),
+    });
   }
 
-  /** After a stop has reached a run, only its cleanup jobs still wait. */
-  function keepsWaiting({ run, group, blocks }: Waiter): boolean {
-    return (
-      callsAbove(run).every(([caller, called]) => isNeededBy(caller, called) || called.status?.phase === "Stopping") &&
-      ![group, ...blocks].some((name) => isChanging(groupKeyOf({ run, group: name })))
+  /** Whether a caller's stop has yet to reach a run. After that, only the run's cleanup jobs still wait. */
+  function awaitsStop(run: WorkflowRun): boolean {
+    return callsAbove(run).some(
+      ([caller, called]) => !isNeededBy(caller, called) && called.status?.phase !== "Stopping",
     );
   }
 
@@ -139,16 +141,25 @@ export function watchGroups(
     return membersIn(groupKeyOf({ run, group: name })).find((member) => member.run.status?.trigger !== undefined);
   }
 
-  function observeGroup(own: Member, cycle: Waiter[] | undefined, time: ReconcileTime): ObservedGroup | undefined {
-    const key = groupKeyOf(own);
-    const members = membersIn(key);
-    const first = firstOf(members);
-    if (first !== undefined) reserved.set(key, idOf(first));
+  function reserve(key: string): Line {
+    const line = lineOf(membersIn(key));
+    if (line.admitted.size > 0) reserved.set(key, line.admitted);
+    return line;
+  }
+
+  function observeGroup(
+    own: Member,
+    line: Line,
+    cycle: Waiter[] | undefined,
+    time: ReconcileTime,
+  ): ObservedGroup | undefined {
+    if (cycle === undefined && isUnaffected(own, line)) return undefined;
+    const { members, admitted } = line;
     const enclosing = enclosingGroups(own);
     // An empty group means that the cache no longer has this member, so the group could not be reserved for it.
-    if (first === undefined && !isDeadlocked(own, enclosing)) return undefined;
-    // While a member is in progress, the work in the group belongs to that member.
-    const isNext = own.phase === "Pending" && first !== undefined && idOf(first) === idOf(own);
+    if (members.length === 0 && !isDeadlocked(own, enclosing)) return undefined;
+    const isNext = own.phase === "Pending" && admitted.has(idOf(own));
+    const holders = members.filter(({ phase }) => phase !== "Pending");
     const legacyMember = legacyMemberBefore(own, enclosing);
     return {
       own,
@@ -156,14 +167,47 @@ export function watchGroups(
       enclosingGroups: enclosing,
       legacyMember,
       cycle,
-      ...(isNext && { previousWork: workBefore(own, time) }),
+      ...(isNext && { previousWork: workBefore(own, holders, time) }),
     };
   }
 
   return (run, time) => {
     const members = membersOf(run);
     const cycles = members.some(({ phase }) => phase === "Pending") ? deadlocksAround(run) : undefined;
-    return members.flatMap((own) => observeGroup(own, cycles?.get(idOf(own)), time) ?? []);
+    const lines = memoize(reserve);
+    return members.flatMap((own) => observeGroup(own, lines(groupKeyOf(own)), cycles?.get(idOf(own)), time) ?? []);
+  };
+}
+
+/** The members of one group, oldest first. */
+interface Line {
+  readonly members: readonly Member[];
+  /** The IDs of the members that hold the group, or are next to hold it. */
+  readonly admitted: ReadonlySet<string>;
+  readonly hasCancelInProgress: boolean;
+}
+
+const lineOf = (members: readonly Member[]): Line => ({
+  members,
+  admitted: new Set(admittedOf(members).map(idOf)),
+  hasCancelInProgress: members.some(({ cancelInProgress }) => cancelInProgress),
+});
+
+/**
+ * Whether a member with a limit is in progress, or already reports that it waits and is not next. No event can be due for such a
+ * member, and its line can be too long to observe every member whenever the line moves.
+ */
+function isUnaffected(member: Member, { admitted, hasCancelInProgress }: Line): boolean {
+  if (member.limit === undefined || hasCancelInProgress) return false;
+  return member.phase !== "Pending" || (member.message !== undefined && !admitted.has(idOf(member)));
+}
+
+function memoize<Value>(compute: (key: string) => Value): (key: string) => Value {
+  const values = new Map<string, Value>();
+  return (key) => {
+    const value = values.get(key) ?? compute(key);
+    values.set(key, value);
+    return value;
   };
 }
 

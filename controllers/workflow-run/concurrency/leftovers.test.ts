@@ -16,7 +16,7 @@ const kinds: [string, JobSpec][] = [
 ];
 
 /** The run `holder` holds a group and has one Run. The runs in `waiting` queue behind it. */
-async function setUp(work: JobSpec, waiting = ["next"]) {
+async function setUp(work: JobSpec, waiting = ["next"], policy: object = { queue: "max" }) {
   const plane = new ControlPlane();
   onTestFinished(() => plane.stop());
   const { client } = plane;
@@ -30,7 +30,7 @@ async function setUp(work: JobSpec, waiting = ["next"]) {
     ]);
   await start();
   for (const name of ["holder", ...waiting]) {
-    const jobs = { a: { ...work, concurrency: { group: "g", queue: "max" } } };
+    const jobs = { a: { ...work, concurrency: { group: "g", ...policy } } };
     await plane.create(workflowRuns, { metadata: named(name), spec: { jobs } });
     await plane.elapse(2000);
   }
@@ -92,4 +92,15 @@ test("neither a deleted waiting run nor a user's Run with the annotation delays 
   });
   await client.of(runs).patch(run.metadata, { status: { phase: "Cancelled" } }, { subresource: "status" });
   expect(await nextAfter(200)).toMatchObject({ phase: "InProgress" });
+});
+
+test.each(kinds)("with a limit, the work of %s does not delay the next member", async (_, work) => {
+  const { nextAfter } = await setUp(work, ["next"], { limit: 2 });
+  expect(await nextAfter(100)).toMatchObject({ phase: "InProgress" });
+});
+
+test.each(kinds)("with a limit, the orphaned work of %s keeps its slot", async (_, work) => {
+  const { client, nextAfter } = await setUp(work, ["second", "next"], { limit: 2 });
+  await client.of(workflowRuns).delete(named("holder"), { propagationPolicy: "Orphan" });
+  expect(await nextAfter(60_000)).toMatchObject({ phase: "Pending" });
 });

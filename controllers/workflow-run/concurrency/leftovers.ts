@@ -9,10 +9,10 @@ import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { exitMs, type PreviousWork } from "#machines/concurrency/group.ts";
 import { parseTime } from "#util/time.ts";
 import { familyOf } from "../run/family.ts";
-import { groupKeyOf, type Member } from "./members.ts";
+import { groupKeyOf, type Member, memberAbove } from "./members.ts";
 
 /**
- * Returns a function that reports the work in a group to its next member. Call it only while no member holds the group.
+ * Returns a function that reports the work in a group to its next member, except for the work of the group's `holders`.
  *
  * @param onEnd called with the key of a group in which an object has stopped executing
  */
@@ -20,9 +20,9 @@ export function watchLeftovers(
   informers: Informers,
   clock: Clock,
   onEnd: (key: string) => void,
-): (next: Member, time: ReconcileTime) => PreviousWork {
+): (next: Member, holders: readonly Member[], time: ReconcileTime) => PreviousWork {
   const { runs, batches, workflowRuns, workspaces } = informers;
-  const { parentOf } = familyOf(informers);
+  const family = familyOf(informers);
   const startedAt = clock.now();
   /** When an unfinished Run was last deleted, by the key of its group. */
   const deletedAt = new Map<string, number>();
@@ -44,7 +44,14 @@ export function watchLeftovers(
   watch(workflowRuns, executionGroups.workflowRun);
   watch(workspaces, executionGroups.workspace);
 
-  return (next, { now, hasPassed }) => {
+  function batchOf({ metadata }: KubeObject): KubeObject | undefined {
+    const owner = metadata.ownerReferences?.find(({ controller }) => controller);
+    const batch = owner && batches.get(`${metadata.namespace}/${owner.name}`);
+    return batch?.metadata.uid === owner?.uid ? batch : undefined;
+  }
+
+  return (next, holders, { now, hasPassed }) => {
+    const isLeftover = (object: KubeObject) => memberAbove(batchOf(object) ?? object, holders, family) === undefined;
     const key = groupKeyOf(next);
     // This process does not know which Runs were deleted just before it started.
     const deletion = deletedAt.get(key) ?? ((parseTime(next.joinTime) ?? 0) < startedAt ? startedAt : undefined);
@@ -53,15 +60,17 @@ export function watchLeftovers(
       unfinished: Object.entries({ WorkflowRun: workflowRuns, Batch: batches, Run: runs }).flatMap(([kind, cache]) =>
         cache
           .byIndex("executesIn", key)
+          .filter(isLeftover)
           .map(({ metadata }) => `${kind} ${metadata.name}`)
           .sort(),
       ),
       workspaces: workspaces
         .byIndex("executesIn", key)
+        .filter(isLeftover)
         .map((workspace) => ({
           name: `PersistentWorkspace ${workspace.metadata.name}`,
           isDeleted: workspace.metadata.deletionTimestamp !== undefined,
-          hasOwner: parentOf(workspace) !== undefined,
+          hasOwner: family.parentOf(workspace) !== undefined,
         }))
         .sort((a, b) => (a.name < b.name ? -1 : 1)),
       ...(deletion !== undefined && { sinceRunDeletedMs: now - deletion }),

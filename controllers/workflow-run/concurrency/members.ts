@@ -1,6 +1,10 @@
 import { inheritedGroups } from "#api/concurrency-groups.ts";
 import type { ConcurrencyStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
+import type { KubeObject } from "#api/meta.ts";
 import { parseTime } from "#util/time.ts";
+import { maxLevels } from "#workflows/uses.ts";
+import type { Family } from "../run/family.ts";
 
 /** A run or a job in a concurrency group. */
 export interface Member extends ConcurrencyStatus {
@@ -22,6 +26,26 @@ export function groupsAround({ metadata, status }: WorkflowRun, job?: string): s
   return [...inheritedGroups(metadata), ...joined.map(({ group }) => group)];
 }
 
+/** Returns the member that a child object works for, at any depth of calls. */
+export function memberAbove(object: KubeObject, members: readonly Member[], family: Family): Member | undefined {
+  for (let [level, child] = [0, object]; level < maxLevels; level++) {
+    const parent = family.parentOf(child);
+    if (parent === undefined) break;
+    const member = memberAround(parent, child.metadata.labels?.[labels.job], members);
+    if (member !== undefined) return member;
+    child = parent;
+  }
+  return undefined;
+}
+
+/** Returns the member that is the given job or its run. */
+export const memberAround = (
+  run: WorkflowRun,
+  job: string | undefined,
+  members: readonly Member[],
+): Member | undefined =>
+  members.find((member) => member.run.metadata.uid === run.metadata.uid && (member.job ?? job) === job);
+
 export const groupKeyOf = ({ run, group }: Pick<Member, "run" | "group">) => `${run.metadata.namespace}/${group}`;
 
 export const idOf = ({ run, job, joinTime }: Member) => `${run.metadata.uid}/${job}/${joinTime}`;
@@ -32,5 +56,8 @@ const secondOf = ({ run, job, joinTime }: Member) =>
     (parseTime(job === undefined && run.status?.attempt === 1 ? run.metadata.creationTimestamp : joinTime) ?? 0) / 1000,
   );
 
-export const byAge = (a: Member, b: Member) =>
-  secondOf(a) - secondOf(b) || (a.joinTime + idOf(a) < b.joinTime + idOf(b) ? -1 : 1);
+/** Orders the members of one second. Matrix instances that join together are ordered by their index. */
+const rankOf = ({ run, job, joinTime }: Member) =>
+  `${joinTime}${run.metadata.uid}/${job?.replace(/(?<=\.)\d+$/, (index) => index.padStart(4, "0"))}/`;
+
+export const byAge = (a: Member, b: Member) => secondOf(a) - secondOf(b) || (rankOf(a) < rankOf(b) ? -1 : 1);

@@ -13,7 +13,7 @@ import {
 } from "#machines/concurrency/machine.ts";
 import { step } from "#machines/lib/settle.ts";
 import { timestamp } from "#util/time.ts";
-import { queueConflict } from "#workflows/compile-concurrency.ts";
+import { limitProblem, queueConflict } from "#workflows/compile-concurrency.ts";
 import { type ContextValues, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import type { ConcurrencyPlan } from "#workflows/plan.ts";
 import { evaluateFlag } from "../conditions.ts";
@@ -58,18 +58,9 @@ export class GroupMemberships {
       reject(name.ok ? `a group name must have 1 to ${maxGroup} characters` : name.message);
       return;
     }
-    const cancelInProgress = evaluateFlag(plan.cancelInProgress, () => ({ ok: true, values }));
-    const queue = plan.queue && evaluateTemplate(plan.queue, values);
-    const queues = queue?.ok === true && queue.value === "max";
-    const problem =
-      queue?.ok === false
-        ? queue.message
-        : queue !== undefined && !["single", "max", ""].includes(queue.value)
-          ? "queue must be single or max"
-          : queues && cancelInProgress && queueConflict;
-    const options = { ...(cancelInProgress && { cancelInProgress }), ...(queues && { queue: "max" as const }) };
-    if (problem) reject(problem);
-    else this.#all.set(job, newMembership({ ...base, group: groupName(group, plan.repository?.(values)), ...options }));
+    const policy = policyOf(plan, values);
+    if ("problem" in policy) reject(policy.problem);
+    else this.#all.set(job, newMembership({ ...base, group: groupName(group, plan.repository?.(values)), ...policy }));
   }
 
   /** Returns the memberships. Finished jobs are omitted. */
@@ -78,7 +69,25 @@ export class GroupMemberships {
   }
 }
 
-/** Whether this member holds its group, which means that no other member of the group is in progress. */
+function policyOf(
+  plan: ConcurrencyPlan,
+  values: ContextValues,
+): Pick<ConcurrencyStatus, "cancelInProgress" | "queue" | "limit"> | { readonly problem: string } {
+  if (plan.limit !== undefined) {
+    const limit = evaluateTemplate(plan.limit, values);
+    if (!limit.ok) return { problem: limit.message };
+    const problem = limitProblem(limit.value);
+    return problem === undefined ? { limit: Number(limit.value), queue: "max" } : { problem };
+  }
+  const cancelInProgress = evaluateFlag(plan.cancelInProgress, () => ({ ok: true, values }));
+  const queue = plan.queue && evaluateTemplate(plan.queue, values);
+  if (queue?.ok === false) return { problem: queue.message };
+  if (queue?.value === "max") return cancelInProgress ? { problem: queueConflict } : { queue: "max" };
+  if (queue?.value && queue.value !== "single") return { problem: "queue must be single or max" };
+  return cancelInProgress ? { cancelInProgress } : {};
+}
+
+/** Whether this member holds its group, or one of the group's slots. */
 export const holdsGroup = (membership: ConcurrencyStatus | undefined): boolean =>
   membership?.phase === "InProgress" || membership?.phase === "Cancelling";
 

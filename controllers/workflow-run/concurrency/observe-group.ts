@@ -19,13 +19,14 @@ export interface ObservedGroup {
 const nameOf = ({ run, job }: Member) => `${job === undefined ? "" : `job ${job} of `}WorkflowRun ${run.metadata.name}`;
 
 function memberFacts(member: Member): GroupMember {
-  const { phase, isReserved, cancelInProgress, queue } = member;
+  const { phase, isReserved, cancelInProgress, queue, limit } = member;
   return {
     name: nameOf(member),
     phase,
     ...(isReserved && { isReserved }),
     ...(cancelInProgress && { cancelInProgress }),
     ...(queue && { queue }),
+    ...(limit && { limit }),
   };
 }
 

@@ -5,8 +5,9 @@ import { claims, isSameMessage, type Move, type Oracle, type Status } from "./or
 /** A member that has started comes first, then a member that was allowed to start, and then the oldest member. */
 function aheadOf({ older, own, newer, legacyMember }: GroupFacts): string | undefined {
   const rank = ({ phase, isReserved }: GroupMember) => (phase !== "Pending" ? 0 : isReserved ? 1 : 2);
-  const [first] = [older, own ?? [], newer].flat().sort((a, b) => rank(a) - rank(b));
-  return first && first.name !== own?.name ? first.name : legacyMember;
+  const line = [older, own ?? [], newer].flat().sort((a, b) => rank(a) - rank(b));
+  const together = line.slice(0, line.findIndex(({ name }) => name === own?.name) + 1);
+  return own && together.every(({ limit = 1 }) => together.length <= limit) ? legacyMember : line[0]?.name;
 }
 
 const leftoversOf = ({ unfinished = [], workspaces = [], sinceRunDeletedMs }: GroupFacts): string[] => [
@@ -20,6 +21,7 @@ function outcome(before: Status, sent: Move["event"]): [phase: string, message?:
   if (event.type === "SETTINGS_INVALID") return ["Cancelled", event.message];
   const group = `concurrency group "${before.group}"`;
   const first = aheadOf(event);
+  const limit = event.own?.limit;
   const [leftover] = leftoversOf(event);
   // A member that has started keeps the others waiting until it ends.
   const hasStarted = before.phase === "InProgress";
@@ -30,12 +32,18 @@ function outcome(before: Status, sent: Move["event"]): [phase: string, message?:
       `the enclosing job or WorkflowRun is also in ${group}, so they would wait for each other forever; use a different group`,
     ];
   }
-  if (!hasStarted && first && before.queue === "max" && event.older.filter(({ name }) => name !== first).length > 99) {
+  if (
+    !hasStarted &&
+    !limit &&
+    first &&
+    before.queue === "max" &&
+    event.older.filter(({ name }) => name !== first).length > 99
+  ) {
     return [end, `100 runs and jobs are already waiting in ${group}, which is the limit`];
   }
   for (const { name, cancelInProgress, queue } of event.newer.toReversed()) {
     const bothWait = ![undefined, name].includes(first);
-    if (cancelInProgress || (bothWait && !queue)) return [end, `superseded by ${name} in ${group}`];
+    if (cancelInProgress || (bothWait && !queue && !limit)) return [end, `superseded by ${name} in ${group}`];
   }
   if (hasStarted) return ["InProgress"];
   if (event.cycle) {
@@ -48,6 +56,7 @@ function outcome(before: Status, sent: Move["event"]): [phase: string, message?:
       `deadlock: ${waits.join(", which is held while ")}; nest these groups in the same order in all workflows`,
     ];
   }
+  if (first && limit) return ["Pending", `waiting for a free slot in ${group} (limit: ${limit})`];
   if (first) return ["Pending", `${first} is in progress in ${group}`];
   return leftover ? ["Pending", `waiting for ${leftover} of the previous member of ${group} to end`] : ["InProgress"];
 }

@@ -26,6 +26,8 @@ export const inCycle = {
   ],
 } as const;
 
+const limited = { ...alone, own: pending("own", { limit: 2 }), older: [{ ...holder, limit: 3 }] };
+
 const samples: Samples<ConcurrencyEvent> = {
   SETTINGS_INVALID: [{ type: "SETTINGS_INVALID", message: "concurrency: queue must be single or max" }],
   GROUP_SEEN: [
@@ -56,6 +58,11 @@ const samples: Samples<ConcurrencyEvent> = {
     { ...behind, newer: [pending("b"), pending("c")] },
     { ...behindQueue(99), newer: [pending("b", { queue: "max" })] },
     behindQueue(100),
+    limited,
+    { ...limited, unfinished: ["Run a"] },
+    { ...limited, older: [holder], newer: [pending("b")] },
+    { ...limited, newer: [pending("b", { limit: 3, isReserved: true })] },
+    { ...limited, older: behindQueue(100).older },
   ],
 };
 

@@ -113,7 +113,7 @@ testObservers("concurrency", {
     "the only member": await after([joins("a", { phase: "Cancelled" }), joins("b", { group: "other" }), own], idle),
     "the parent is in the group": await after([joins("own", holds, { job, joinTime: timestamp(4e12) })], {
       enclosingGroups: ["group"],
-      older: [member("own", { ...holds, isReserved: true })],
+      older: [member("own", holds)],
       own: undefined,
     }),
     "an older member is in progress": await after([holder, own], { older }),
@@ -163,6 +163,14 @@ testObservers("concurrency", {
       own: member("own", holds),
       newer: [member("b", { cancelInProgress: true })],
     }),
+    "a group with a limit has a free slot": await after(
+      [joins("a", { ...holds, limit: 3 }), joins("own", { limit: 2 })],
+      {
+        ...idle,
+        older: [member("a", { ...holds, limit: 3 })],
+        own: member("own", { limit: 2 }),
+      },
+    ),
     "100 members wait": await after([holder, joins("b", ...queue), own], {
       older: [...older, ...queue.map((each) => pending(`job ${each.job} of WorkflowRun b`))],
     }),

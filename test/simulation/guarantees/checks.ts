@@ -21,8 +21,8 @@ export const guaranteeChecks = {
   "nothing of a discarded attempt is visible": 5,
   "rejected, stopped or replaced work does not restart": 6,
   "an approval holds only for the approved inputs": 6,
-  "one member of a concurrency group is in progress": 7,
-  "one member of a concurrency group has processes": 7,
+  "the members in progress are within their group's limit": 7,
+  "the members with processes are within their group's limit": 7,
   "a scheduled run follows its entry's policy": 8,
   "a called run has its caller's scheduled time": 8,
 } as const;

@@ -1,4 +1,4 @@
-/** Guarantee 7: only one member of a concurrency group executes at a time, however the previous member ends. */
+/** Guarantee 7: a concurrency group never exceeds the limit of an executing member, however the previous members end. */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
@@ -35,6 +35,8 @@ export const holdersOf = (world: World, group: string): Member[] =>
 export function concurrencyRules(world: World, machines: () => Iterable<PodFacts>): Rule {
   /** The group that each member joined last. A member's status no longer names the group after the member has ended. */
   const groups = new Map<string, string>();
+  const limits = new Map<string, number>();
+  const areWithinLimit = (members: string[]) => members.every((one) => new Set(members).size <= (limits.get(one) ?? 1));
   /** The groups that have had a waiting member. Only these groups test the guarantee. */
   const contended = new Set<string>();
 
@@ -53,14 +55,15 @@ export function concurrencyRules(world: World, machines: () => Iterable<PodFacts
 
   return {
     change: onRunUpdate((flow) => {
+      for (const { job, limit = 1 } of flow.status?.concurrency ?? []) limits.set(nameOf({ flow, job }), limit);
       for (const { group, job, phase } of flow.status?.concurrency ?? []) {
         groups.set(nameOf({ flow, job }), group);
         const holders = holdersOf(world, group).map(nameOf);
         if (holders.length > (phase === "Pending" ? 0 : 1)) contended.add(group);
         if (!contended.has(group)) continue;
         world.check(
-          "one member of a concurrency group is in progress",
-          holders.length <= 1,
+          "the members in progress are within their group's limit",
+          areWithinLimit(holders),
           `group ${group}`,
           holders.join(),
         );
@@ -77,8 +80,8 @@ export function concurrencyRules(world: World, machines: () => Iterable<PodFacts
           .filter((other) => other !== member && groups.get(other) === group);
         if (rivals.length === 0 && !contended.has(group)) continue;
         world.check(
-          "one member of a concurrency group has processes",
-          rivals.length === 0,
+          "the members with processes are within their group's limit",
+          areWithinLimit([member, ...rivals]),
           [member, ...rivals].join(" and "),
           `group ${group}`,
         );

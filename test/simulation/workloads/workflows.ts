@@ -72,7 +72,7 @@ function withHazards(dice: Dice, jobs: WorkflowSpec["jobs"], grouping: number): 
 
 function randomGroup(dice: Dice, probability: number): Pick<JobSpec, "concurrency"> {
   if (!dice.chance(probability)) return {};
-  const policy = dice.pick([{}, { "cancel-in-progress": true }, { queue: "max" }, { queue: "max" }]);
+  const policy = dice.pick([{}, { "cancel-in-progress": true }, { queue: "max" }, { limit: 2 }]);
   return { concurrency: { group: dice.pick(["east", "west"]), ...policy } };
 }
 

@@ -95,6 +95,7 @@ export function generateConcurrency({ dice, groupPrefix }: GeneratorContext, mem
     queue: { group: `${group}-queue`, queue: "max" },
     cancel: { group: `${group}-cancel`, "cancel-in-progress": true },
     replace: group,
+    limit: { group: `${group}-limit`, limit: 2 },
   };
-  return { concurrency: policies[dice.weighted({ queue: 4, cancel: 1, replace: 1 })] };
+  return { concurrency: policies[dice.weighted({ queue: 3, limit: 3, cancel: 1, replace: 1 })] };
 }
