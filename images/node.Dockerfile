@@ -12,10 +12,11 @@ RUN --mount=type=secret,id=ca if [ -s /run/secrets/ca ]; then export NODE_EXTRA_
   && ./install-node.sh "$TARGETARCH"
 
 FROM ${DEBIAN}
+# Node.js 25 and later, which actions/setup-node can download, need libatomic1.
 RUN apt-get update \
   && DEBIAN_FRONTEND=noninteractive apt-get upgrade -y \
   && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-    bash ca-certificates curl git jq openssh-client unzip xz-utils \
+    bash ca-certificates curl git jq libatomic1 openssh-client unzip xz-utils \
   && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* /usr/share/doc/* /usr/share/man/* /usr/share/locale/* \
   && useradd --uid 65532 --user-group --home-dir /workspace --no-create-home --shell /bin/bash kruntimes \
   && install -d -o 65532 -g 65532 /workspace /home
