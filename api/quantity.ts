@@ -52,3 +52,9 @@ export function wholeNumbers(quantities: Readonly<Record<string, number | string
   }
   return amounts;
 }
+
+/** Also accepts quantities that are not whole numbers, such as `100m` and `0.1Gi`. */
+export function approximateAmount(quantity: string | number = 0): number {
+  const [, amount, unit] = /^([\d.]+)(.*)$/.exec(String(quantity)) ?? [];
+  return wholeNumber(quantity) ?? (Number(amount) * (wholeNumber(`1000${unit}`) ?? 0)) / 1000;
+}

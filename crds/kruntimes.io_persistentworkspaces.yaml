@@ -187,6 +187,16 @@ spec:
                             type: integer
                             minimum: 0
                             maximum: 60
+                          runAsUser:
+                            description: User ID of the service. Defaults to the image's user if the Runtime allows sudo, and otherwise to the database's user in an official database image, or to the Pod's user.
+                            type: integer
+                            minimum: 1
+                            maximum: 2147483647
+                          runAsGroup:
+                            description: Group ID of the service.
+                            type: integer
+                            minimum: 0
+                            maximum: 2147483647
                 save:
                   description: If true, the workspace is saved when its running Runs have finished. New Runs wait, and the workspace no longer keeps its Pod. Requires the `use` permission, and `saveWorkspaces` in the Runtime.
                   type: boolean

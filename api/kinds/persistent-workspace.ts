@@ -47,6 +47,17 @@ const PodService = Type.Object({
   healthDelaySeconds: Type.Optional(
     Type.Integer({ description: "Number of seconds before the first health check.", minimum: 0, maximum: 60 }),
   ),
+  runAsUser: Type.Optional(
+    Type.Integer({
+      description:
+        "User ID of the service. Defaults to the image's user if the Runtime allows sudo, and otherwise to the database's user in an official database image, or to the Pod's user.",
+      minimum: 1,
+      maximum: 2 ** 31 - 1,
+    }),
+  ),
+  runAsGroup: Type.Optional(
+    Type.Integer({ description: "Group ID of the service.", minimum: 0, maximum: 2 ** 31 - 1 }),
+  ),
 });
 export type PodService = Static<typeof PodService>;
 

@@ -7,7 +7,8 @@ runtimes:
     replicas: 1
     runs: 2
     resources:
-      requests: { cpu: 500m, memory: 2Gi, ephemeral-storage: 20Gi }
+      # A default EKS node offers about 17 GiB of disk space. On larger nodes, request the workspace's sizeLimit.
+      requests: { cpu: 500m, memory: 2Gi, ephemeral-storage: 10Gi }
       limits: { memory: 8Gi }
     workspace:
       emptyDir: { sizeLimit: 20Gi }

@@ -3,7 +3,7 @@
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { limitAmounts, type StorageBudget } from "#api/limits.ts";
 import { podPaths, podVolumes } from "#api/pod-layout.ts";
-import { wholeNumber } from "#api/quantity.ts";
+import { approximateAmount } from "#api/quantity.ts";
 import type { Container, PodSpec, Volume } from "#kube/builtin.ts";
 import { stableJson } from "#util/json.ts";
 import { type ClusterSettings, platformContainer } from "./on-cluster.ts";
@@ -20,10 +20,7 @@ export function limitArgs(spec: RuntimeSpec, cluster: ClusterSettings | undefine
 }
 
 /** Kubernetes also accepts sizes that are not a whole number of bytes, such as `0.1Gi`. */
-function bytesOf(quantity: string | number = 0): number {
-  const [, amount, unit] = /^([\d.]+)(.*)$/.exec(String(quantity)) ?? [];
-  return wholeNumber(quantity) ?? Math.floor((Number(amount) * (wholeNumber(`1000${unit}`) ?? 0)) / 1000);
-}
+const bytesOf = (quantity?: string | number): number => Math.floor(approximateAmount(quantity));
 
 const limitOf = (container?: Partial<Container>) => bytesOf(container?.resources?.limits?.["ephemeral-storage"]);
 const isOnNode = ({ emptyDir }: Pick<Volume, "emptyDir">) => emptyDir !== undefined && !emptyDir.medium;

@@ -70,3 +70,8 @@ test("a job's container stays root, and a service runs as the user of its image"
   const effective = { ...shared, ...(containers["service-db"]?.securityContext as object) };
   expect(Object.keys(effective).filter((key) => key.startsWith("runAs"))).toEqual([]);
 });
+
+test("a service keeps the user that it specifies", () => {
+  const { containers } = podWith({ services: [{ name: "db", image: "postgres", runAsUser: 1001 }] });
+  expect(containers["service-db"]?.securityContext).toMatchObject({ runAsUser: 1001 });
+});

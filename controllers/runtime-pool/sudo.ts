@@ -3,6 +3,7 @@ import type { WorkspacePod } from "#api/kinds/persistent-workspace.ts";
 import { podContainers, servicePrefix } from "#api/pod-layout.ts";
 import type { Container, Open, PodTemplateSpec } from "#kube/builtin.ts";
 import { imagePrograms } from "./on-cluster.ts";
+import { specifiedUser } from "./workspace-containers.ts";
 
 /** The default capabilities of a container, without NET_RAW, which could read the agent's traffic, and MKNOD. */
 const rootCapabilities = [
@@ -41,7 +42,8 @@ export function withSudo({ metadata, spec }: PodTemplateSpec, { image, services 
         ? changed(container, { ...asRoot, ...withSetuid }, { KRUNTIMES_USER: runAsUser })
         : changed(container, { ...asRoot, ...withSetuid, runAsGroup: 0 }, { SUDO_UID: runAsUser });
     }
-    if (services.some(({ name }) => container.name === servicePrefix + name)) return changed(container, withSetuid);
+    const service = services.find(({ name }) => container.name === servicePrefix + name);
+    if (service !== undefined) return { ...container, securityContext: { ...withSetuid, ...specifiedUser(service) } };
     return changed(container, { runAsUser, runAsGroup, runAsNonRoot, ...(container.securityContext as Open) });
   };
   return {

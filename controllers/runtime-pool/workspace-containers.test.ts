@@ -31,8 +31,13 @@ test("a service gets a host name, but no volume, variable, device or privilege o
     name: "service-db",
     image: "postgres",
     env: [],
-    resources: { requests: {}, limits: { memory: "1Gi" } },
-    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } },
+    resources: { requests: { memory: "1Gi" }, limits: { memory: "1Gi" } },
+    securityContext: {
+      allowPrivilegeEscalation: false,
+      capabilities: { drop: ["ALL"] },
+      runAsUser: 999,
+      runAsGroup: 999,
+    },
     terminationMessagePolicy: "FallbackToLogsOnError",
   });
   expect(spec.hostAliases).toEqual([{ ip: "127.0.0.1", hostnames: ["proxy", "db"] }]);
@@ -67,4 +72,33 @@ test("a job's image keeps the settings of the runtime container, without its pro
   expect(container).toMatchObject({ name: "runtime", image: "alpine", env: runtimeContainer.env, resources });
   expect(container?.readinessProbe).toBeUndefined();
   expect(container?.args?.filter((arg) => /^--(command|interpreter)=/.test(arg))).toEqual(["--command=sh"]);
+});
+
+test.each<[Partial<PodService>, number]>([
+  [{ image: "postgres:17-alpine3.22" }, 70],
+  [{ image: "redis:7-alpine" }, 999],
+  [{ image: "mirror.example.com:5000/library/mysql@sha256:0a" }, 999],
+  [{ image: "bitnami/redis" }, 65532],
+  [{ image: "postgres/other" }, 65532],
+  [{ image: "redis", runAsUser: 1001 }, 1001],
+])("the service %j runs as user %i", (service, runAsUser) => {
+  const { spec } = templateFor({ services: [{ ...db, ...service }] });
+  const effective = { ...spec.securityContext, ...(spec.containers[1]?.securityContext as object) };
+  expect(effective).toMatchObject({ runAsUser, runAsNonRoot: true });
+});
+
+test.each([
+  [
+    { requests: { cpu: "500m", memory: "2Gi", "ephemeral-storage": "20Gi" }, limits: { memory: "8Gi" } },
+    { cpu: "100m", memory: "256Mi", "ephemeral-storage": "1Gi" },
+  ],
+  [
+    { requests: { cpu: "10m" }, limits: { "ephemeral-storage": "0.1Gi" } },
+    { cpu: "10m", "ephemeral-storage": "0.1Gi" },
+  ],
+  [{ limits: { cpu: "2", "ephemeral-storage": "20Gi" } }, { cpu: "2", "ephemeral-storage": "1Gi" }],
+])("with the Runtime's resources %j, a service has the same limits and requests %j", (resources, requests) => {
+  const template = { spec: { containers: [{ ...runtimeContainer, resources }] } };
+  const { spec } = templateFor({ services: [db] }, { template });
+  expect(spec.containers[1]?.resources).toEqual({ requests, limits: resources.limits });
 });

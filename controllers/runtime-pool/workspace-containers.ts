@@ -2,9 +2,11 @@
 import type { PodService, WorkspacePod } from "#api/kinds/persistent-workspace.ts";
 import { annotations } from "#api/labels.ts";
 import { podContainers, servicePrefix } from "#api/pod-layout.ts";
+import { approximateAmount } from "#api/quantity.ts";
+import { databaseUser, type ServiceUser } from "#api/service-users.ts";
 import type { Container, PodTemplateSpec } from "#kube/builtin.ts";
 
-/** The workspace chooses only images, variables and health checks. All access to the node and to volumes comes from the Runtime. */
+/** The workspace chooses only images, variables, health checks and non-root users. All access to the node and to volumes comes from the Runtime. */
 export function withContainers(
   { metadata, spec }: PodTemplateSpec,
   { image, services = [] }: WorkspacePod,
@@ -49,11 +51,33 @@ function withImage(container: Container, image: string): Container {
 /** Kubernetes expands `$(NAME)` in variables and in the commands of probes. */
 const literal = (text: string): string => text.replaceAll("$", "$$$$");
 
+export const specifiedUser = ({ runAsUser, runAsGroup }: ServiceUser): ServiceUser => ({
+  ...(runAsUser !== undefined && { runAsUser }),
+  ...(runAsGroup !== undefined && { runAsGroup }),
+});
+
+/** The Runtime's requests are sized for a whole job. If each service repeated them, the Pod would fit on few nodes. */
+const maxServiceRequests = { cpu: "100m", memory: "256Mi", "ephemeral-storage": "1Gi" };
+
+function serviceResources(runtime: Container["resources"]): NonNullable<Container["resources"]> {
+  const requests: Record<string, string> = {};
+  const limits: Record<string, string> = {};
+  for (const [name, max] of Object.entries(maxServiceRequests)) {
+    const limit = runtime?.limits?.[name];
+    // Kubernetes also defaults a request to the limit.
+    const request = runtime?.requests?.[name] ?? limit;
+    if (limit !== undefined) limits[name] = limit;
+    if (request === undefined) continue;
+    // A lower request would take the Pod out of the Guaranteed QoS class.
+    const isGuaranteed = name !== "ephemeral-storage" && approximateAmount(request) === approximateAmount(limit);
+    requests[name] = isGuaranteed || approximateAmount(request) < approximateAmount(max) ? request : max;
+  }
+  return { requests, limits };
+}
+
 /** Services are regular containers, so they start at the same time and can depend on each other. */
 function serviceContainer(service: PodService, runtime: Container | undefined): Container {
   const { name, image, env = [], healthCommand, healthDelaySeconds = 0 } = service;
-  const amounts = (all: Record<string, string> = {}) =>
-    Object.fromEntries(Object.entries(all).filter(([key]) => ["cpu", "memory", "ephemeral-storage"].includes(key)));
   const hasSecrets = env.some(({ secretKeyRef }) => secretKeyRef !== undefined);
   return {
     name: servicePrefix + name,
@@ -62,8 +86,13 @@ function serviceContainer(service: PodService, runtime: Container | undefined): 
     env: env.map(({ name, value = "", secretKeyRef }) =>
       secretKeyRef === undefined ? { name, value: literal(value) } : { name, valueFrom: { secretKeyRef } },
     ),
-    resources: { requests: amounts(runtime?.resources?.requests), limits: amounts(runtime?.resources?.limits) },
-    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } },
+    resources: serviceResources(runtime?.resources),
+    securityContext: {
+      allowPrivilegeEscalation: false,
+      capabilities: { drop: ["ALL"] },
+      ...databaseUser(image)?.ids,
+      ...specifiedUser(service),
+    },
     // The end of the log becomes the message of the workspace, in which nothing could mask a secret.
     terminationMessagePolicy: hasSecrets ? "File" : "FallbackToLogsOnError",
     ...(healthCommand !== undefined && {

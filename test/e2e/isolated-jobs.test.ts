@@ -1,72 +1,16 @@
 /** Jobs in dedicated Pods, with real containers, services and sudo. */
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { isTrue } from "#api/conditions.ts";
-import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
-import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
-import { KrtUser } from "#test/cluster/krt.ts";
-import { bashRuntime, installPlatform, podSpec, small } from "#test/cluster/platform.ts";
+import { ends, password, setUpIsolatedJobs } from "#test/cluster/isolated-jobs.ts";
+import { installPlatform } from "#test/cluster/platform.ts";
 import { script } from "#test/cluster/setup.ts";
-import { adminClient, apply, image, testNamespace, untilGone } from "#test/cluster/support.ts";
-import { tokenWith } from "#test/cluster/users.ts";
-import { claimOf, ownCluster, volumeFor } from "#test/cluster/volumes.ts";
+import { adminClient, image, untilGone } from "#test/cluster/support.ts";
+import { ownCluster } from "#test/cluster/volumes.ts";
 
 const jobImage = "localhost/kruntimes-cluster/job:1";
-const password = "a $(PORT) $$ secret";
-
-async function setUp(isolatedPods: NonNullable<RuntimeSpec["isolatedPods"]>, runtimeImage: string) {
-  const stack = new AsyncDisposableStack();
-  onTestFinished(() => stack.disposeAsync());
-  const enforce = isolatedPods.allowSudo ? "baseline" : "restricted";
-  const { name: namespace } = stack.use(await testNamespace("jobs", { "pod-security.kubernetes.io/enforce": enforce }));
-  const volume = stack.use(await volumeFor(namespace, "artifacts"));
-  const container = { name: "runtime", image: runtimeImage, imagePullPolicy: "IfNotPresent", resources: small };
-  const secret = {
-    apiVersion: "v1",
-    kind: "Secret",
-    metadata: { name: "workflow-secrets", namespace },
-    stringData: { DB: password },
-  };
-  await apply([
-    claimOf(namespace, "artifacts", volume),
-    secret,
-    bashRuntime(
-      namespace,
-      {
-        replicas: 0,
-        isolatedPods: { max: 3, allowedImages: ["localhost/kruntimes-cluster/*"], ...isolatedPods },
-        secrets: ["workflow-secrets"],
-        artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } },
-        template: { spec: podSpec({ containers: [container] }) },
-      },
-      "ubuntu-latest",
-    ),
-  ]);
-  const rules = [{ apiGroups: ["kruntimes.io", "logs.kruntimes.io"], resources: ["*"], verbs: ["*"] }];
-  const krt = stack.use(await KrtUser.make(async () => ({ token: await tokenWith(namespace, "author", rules) })));
-  const directory = await mkdtemp(join(tmpdir(), "krt-jobs-"));
-  stack.defer(() => rm(directory, { recursive: true }));
-  async function run(file: object, ...flags: string[]) {
-    await writeFile(join(directory, "ci.yml"), JSON.stringify(file));
-    const { stdout, stderr } = await krt.run([
-      "workflow",
-      "run",
-      "-n",
-      namespace,
-      "-f",
-      join(directory, "ci.yml"),
-      "--follow",
-      ...flags,
-    ]);
-    const [found] = (await adminClient().of(workflowRuns).list({ namespace })).items;
-    return { output: stdout + stderr, jobs: found?.status?.jobs ?? {} };
-  }
-  return { namespace, run, krt };
-}
 
 const native = (jobs: object) => ({
   apiVersion: "kruntimes.io/v1alpha1",
@@ -74,17 +18,15 @@ const native = (jobs: object) => ({
   metadata: { name: "ci" },
   spec: { jobs },
 });
-const ends = (jobs: Record<string, { phase: string; reason?: string }>) =>
-  Object.fromEntries(Object.entries(jobs).map(([id, { phase, reason }]) => [id, phase === "Failed" ? reason : phase]));
 
 describe.runIf(ownCluster)("an isolated job", () => {
   beforeAll(async () => {
     await installPlatform();
-    script("job-image.sh");
+    script("job-image.sh", "job");
   });
 
   test("of a GitHub workflow runs in its container, and reaches its services by name and by mapped port", async () => {
-    const { namespace, run, krt } = await setUp({ warm: 1 }, image("kruntimes-bash"));
+    const { namespace, run, krt } = await setUpIsolatedJobs({ warm: 1 }, image("kruntimes-bash"));
     const service = { image: jobImage, env: { PASSWORD: "${{ secrets.DB }}" } };
     const ping = (address: string) => `test "$(redis-cli ${address} ping)" = PONG`;
     const job = {
@@ -92,8 +34,18 @@ describe.runIf(ownCluster)("an isolated job", () => {
       env: { REDISCLI_AUTH: "${{ secrets.DB }}" },
       container: { image: jobImage, volumes: ["/:/host"], options: "--privileged" },
       services: {
-        db: { ...service, ports: ["16379:6379"], options: `--health-cmd 'redis-cli -a "$PASSWORD" ping | grep PONG'` },
-        second: { image: jobImage, env: { PASSWORD: password, PORT: 7000 }, ports: [7000], volumes: ["/:/host"] },
+        db: {
+          ...service,
+          ports: ["16379:6379"],
+          options: `--user 999 --health-cmd 'redis-cli -a "$PASSWORD" ping | grep PONG'`,
+        },
+        second: {
+          image: jobImage,
+          env: { PASSWORD: password, PORT: 7000 },
+          ports: [7000],
+          options: "-u 999:999",
+          volumes: ["/:/host"],
+        },
       },
       steps: [
         {
@@ -101,6 +53,7 @@ describe.runIf(ownCluster)("an isolated job", () => {
             "\n",
           ),
         },
+        { run: "redis-cli -h db save | grep -x OK" },
         { run: "test ! -e /host && grep -qx 'CapEff:.0*' /proc/self/status && echo user $(id -u)" },
       ],
     };
@@ -125,9 +78,9 @@ describe.runIf(ownCluster)("an isolated job", () => {
   });
 
   test("fails with the cause if its Pod cannot start, and the Runtime stays healthy", async () => {
-    const { namespace, run } = await setUp({ defaultForJobs: true }, image("kruntimes-bash"));
+    const { namespace, run } = await setUpIsolatedJobs({ defaultForJobs: true }, image("kruntimes-bash"));
     const job = (more: object) => ({ "runs-on": "ubuntu-latest", steps: [{ run: "true" }], ...more });
-    const db = { image: jobImage, ports: [6379] };
+    const db = { image: jobImage, ports: [6379], options: "--user 999" };
     const { output, jobs } = await run(
       native({
         forbidden: job({ container: "debian:bookworm-slim" }),
@@ -152,7 +105,7 @@ describe.runIf(ownCluster)("an isolated job", () => {
   });
 
   test("can use sudo, but root cannot reach the agent's files, and its files and processes are handled", async () => {
-    const { namespace, run } = await setUp({ defaultForJobs: true, allowSudo: true }, jobImage);
+    const { namespace, run } = await setUpIsolatedJobs({ defaultForJobs: true, allowSudo: true }, jobImage);
     const privateTree = 'umask 077; mkdir -p "$0/out/sub" kept/sub; echo root > "$0/out/sub/file"; touch kept/sub/file';
     // The agent's token, Secrets and store are in other mounts, and its process is in another namespace.
     const confined = [

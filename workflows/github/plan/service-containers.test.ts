@@ -74,3 +74,16 @@ test.each<[string, Record<string, string>, string, string | undefined]>([
   const container = convert({ db: { image, env, options: `--health-cmd '${check}'` } })[0]?.container;
   expect(container?.env?.find(({ name }) => name === "POSTGRES_INITDB_ARGS")?.value).toBe(expected);
 });
+
+test.each([
+  ["--user 1001", { runAsUser: 1001 }],
+  ["--user=1001:0", { runAsUser: 1001, runAsGroup: 0 }],
+  ["-u 'postgres'", { runAsUser: 70, runAsGroup: 70 }],
+  ["--user 0:5", {}],
+  ["--user 4294967296", {}],
+  ["--user nobody", {}],
+  ["--health-cmd 'check -u 5'", {}],
+])("the options %s select the user %j", (options, expected) => {
+  const { runAsUser, runAsGroup } = convert({ db: { image: "postgres:alpine", options } })[0]?.container ?? {};
+  expect({ runAsUser, runAsGroup }).toEqual(expected);
+});

@@ -1,6 +1,7 @@
-/** Converts the `services` of a job to containers. Only the image, `env` and the health check apply, so a file cannot widen their access. */
+/** Converts the `services` of a job to containers. Only the image, `env`, the health check and a non-root user apply, so a file cannot widen their access. */
 import type { PodService } from "#api/kinds/persistent-workspace.ts";
 import type { EnvVar } from "#api/kinds/run.ts";
+import { requestedUser } from "#api/service-users.ts";
 import type { StepRequest } from "../../runner-protocol.ts";
 import { emptyJobState } from "../runner/job-state.ts";
 import { scopeOf } from "../runner/scope.ts";
@@ -62,6 +63,7 @@ export function serviceContainers(request: StepRequest, env: readonly EnvVar[]) 
         const secretKeyRef = references.get(value);
         return secretKeyRef ? { name, secretKeyRef } : { name, value: checked(`env.${name}`, value) };
       }),
+      ...requestedUser(service.user, image),
       ...(check && { healthCommand: checked("options", check.source) }),
       ...(check && ports.length === 0 && { healthDelaySeconds: portlessDelaySeconds }),
     };

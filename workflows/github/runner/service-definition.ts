@@ -24,6 +24,8 @@ export interface Service {
   readonly ports: readonly ServicePort[];
   /** The shell command from `--health-cmd`. */
   readonly health: Text | undefined;
+  /** The value of `--user`, or an empty string. */
+  readonly user: string;
 }
 
 /** Returns the name under which a service is reached in a Pod. Kubernetes does not allow underscores in host names. */
@@ -53,7 +55,7 @@ function writtenService(id: string, service: Members, scope: TracingScope): Serv
     image: evaluateString(service.image as Scalar, scope),
     env: mapValues(evaluateMapping(service.env as Mapping, `services.${id}.env`, scope), stringOf),
     ports: portsOf(id, evaluateJson(service.ports, scope)),
-    health: healthCommand(evaluateText(service.options as Scalar, scope)),
+    ...readOptions(evaluateText(service.options as Scalar, scope)),
   };
 }
 
@@ -65,7 +67,7 @@ function computedService(id: string, value: Json): Service {
     image: String(service.image ?? ""),
     env: mapValues(isObject(service.env) ? service.env : {}, (one) => String(one ?? "")),
     ports: portsOf(id, service.ports),
-    health: healthCommand(outsideText(String(service.options ?? ""))),
+    ...readOptions(outsideText(String(service.options ?? ""))),
   };
 }
 
@@ -83,9 +85,13 @@ function portsOf(id: string, ports: Json | undefined): ServicePort[] {
   });
 }
 
-function healthCommand(options: Text): Text | undefined {
-  const flag = "--health-cmd";
+function readOptions(options: Text): Pick<Service, "health" | "user"> {
   const words = wordsOf(options);
+  const user = optionValue(words, "--user") ?? optionValue(words, "-u") ?? [];
+  return { health: optionValue(words, "--health-cmd"), user: stringOf(user) };
+}
+
+function optionValue(words: readonly Text[], flag: string): Text | undefined {
   const at = words.findIndex(
     ([first]) => first?.trusted && (first.value === flag || first.value.startsWith(`${flag}=`)),
   );

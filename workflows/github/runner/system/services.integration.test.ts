@@ -41,10 +41,10 @@ test("a service that exits fails the job with its output", async () => {
 
 test("Docker runs a service for which the Runtime has no program", async () => {
   const job = jobWith({ docker: `#!/bin/sh\necho "$@" >> "$HOME/calls"; [ "$1" != logs ] || ${keepRunning}` });
-  const services = { db: { image: "db:1", env: { PASSWORD: "hunter2" }, options: "--health-cmd 'ping db'" } };
+  const services = { db: { image: "db:1", env: { PASSWORD: "hunter2" }, options: "-u db --health-cmd 'ping db'" } };
   expect((await job.task({ phase: "setup", services })).code).toBe(0);
   const calls = readFileSync(`${job.home}/calls`, "utf8");
-  expect(calls).toMatch(/^run -d --rm --name krt-\S+ -e PASSWORD -- db:1$/m);
+  expect(calls).toMatch(/^run -d --rm --name krt-\S+ -e PASSWORD --user=db -- db:1$/m);
   expect(calls).toMatch(/^exec krt-\S+ sh -c ping db$/m);
 });
 

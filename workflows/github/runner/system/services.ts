@@ -5,6 +5,7 @@ import { hostname } from "node:os";
 import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { servicePrefix } from "#api/pod-layout.ts";
+import { requestedUser } from "#api/service-users.ts";
 import { hostNameOf, type Service } from "../service-definition.ts";
 import { StepError } from "../step-error.ts";
 import { scriptOf } from "../values/script.ts";
@@ -57,7 +58,9 @@ net.createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
 /** Waits for services that are containers of the Pod, and forwards the host ports that differ from the services' own ports. */
 export async function connectServices(job: Job, services: readonly Service[], signal: AbortSignal): Promise<void> {
   for (const service of services) {
-    const { id, ports } = service;
+    const { id, image, ports, user } = service;
+    if (user !== "" && requestedUser(user, image) === undefined)
+      job.warn(`The service ${id} ignores --user ${user}. Use a numeric UID or UID:GID other than root's.`);
     const limit = AbortSignal.any([signal, AbortSignal.timeout(readyTimeoutMs)]);
     const waitFor = async (port: string, problem: string) => {
       while (!(await isListening(port))) {
@@ -159,6 +162,7 @@ async function startService(job: Job, service: Service, placement: Placement, si
       ({ address, inner, protocol }, index) => `${address}${hostPorts[index]}:${inner}${protocol}`,
     );
     const options = ["--name", name, ...published.flatMap((one) => ["-p", one]), ...variables(service.env)];
+    if (service.user !== "") options.push(`--user=${service.user}`);
     if (!(await succeeds(["docker", "run", "-d", "--rm", ...options, "--", image]))) {
       throw new StepError(`Docker cannot start the service ${id}: ${output.trim()}`);
     }
