@@ -7,6 +7,7 @@ import { runtime, workflow } from "./testing/manifests.ts";
 const files = fakeFiles({
   "runtime.yaml": runtime,
   "workflow.yaml": workflow,
+  "gpu.yaml": workflow.replace("bash", "gpu"),
   "bad.yaml": "kind: Runtime\nmetadata: {name: bash}\n",
 });
 
@@ -85,9 +86,9 @@ const mistakes: Record<string, { argv: string[]; want: string[] }> = {
     ],
   },
   "a Runtime that is missing": {
-    argv: ["local", "run", "workflow.yaml"],
+    argv: ["local", "run", "gpu.yaml"],
     want: [
-      "workflow.yaml:7:7: Runtime bash is not defined in the files. The files define no Runtimes. Include the file that defines bash.",
+      "gpu.yaml:7:7: Runtime gpu is not defined in the files. The files define no Runtimes. Include the file that defines gpu.",
       "krt: 1 problem in the manifests; nothing was run",
     ],
   },

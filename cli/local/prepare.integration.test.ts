@@ -229,3 +229,30 @@ test("a local run uses XDG_CACHE_HOME, and gives a repository without a remote a
     context: { repository: `local/${basename(process.cwd())}`, repository_owner: "local" },
   });
 });
+
+describe("built-in Runtimes", () => {
+  async function definitionsOf(text: string) {
+    const options = { namespace: undefined, set: {}, workflows: [] };
+    const { definitions } = await prepare(["a.yaml"], options, environment({ "a.yaml": text }).env);
+    return definitions.map(({ object }) => object);
+  }
+
+  test("a file without a Runtime gets the built-in Runtime and a store", async () => {
+    expect(await definitionsOf(run)).toMatchObject([
+      { metadata: { name: "artifacts" } },
+      { metadata: { name: "bash" }, spec: { artifactStore: { filesystem: { volumeClaimName: "artifacts" } } } },
+    ]);
+  });
+
+  test("a Runtime in the files takes precedence", async () => {
+    expect(await definitionsOf(joined(runtime, run))).toMatchObject([
+      { spec: { template: { spec: { containers: [{ image: "debian" }] } } } },
+    ]);
+  });
+
+  test("a built-in Runtime shares the store of a Runtime in the files", async () => {
+    const own = `${runtime.replace("bash", "own")}  artifactStore: {driver: S3, s3: {bucket: files}}\n`;
+    const spec = { artifactStore: { s3: { bucket: "files" } } };
+    expect(await definitionsOf(joined(own, run))).toMatchObject([{ spec }, { metadata: { name: "bash" }, spec }]);
+  });
+});

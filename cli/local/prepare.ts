@@ -14,6 +14,7 @@ import { ManifestError } from "../manifests/problem.ts";
 import { readManifests } from "../manifests/read.ts";
 import { onThisMachine, runtimeNames, thisMachine } from "../manifests/this-machine.ts";
 import { checkActArguments, unreadFileHints } from "./act-hints.ts";
+import { withBuiltInRuntimes } from "./built-in-runtimes.ts";
 import { readSecrets, type SecretFlags, withSecrets } from "./secrets.ts";
 
 export interface PrepareOptions extends SecretFlags, GithubFlags {
@@ -50,7 +51,8 @@ export async function prepare(given: readonly string[], options: PrepareOptions,
   // An event also triggers a workflow that another workflow calls.
   const triggered = given.length > 0 ? [] : paths.flatMap((path) => manifests.filter((one) => isWorkflowOf(path, one)));
   const asked = options.workflows.length > 0 ? options.workflows : triggered.map(({ object }) => object.metadata.name);
-  const ordered = planOf(withSecrets(await onThisMachine(manifests, env.files), secrets), asked);
+  const complete = withBuiltInRuntimes(await onThisMachine(manifests, env.files));
+  const ordered = planOf(withSecrets(complete, secrets), asked);
   const plan = withParallelism(withInputs(ordered, options.set), options.parallelism);
   if (options.matrix !== undefined) (await import("../github/check-matrix.ts")).checkMatrix(plan, options.matrix);
   return plan;

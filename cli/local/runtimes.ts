@@ -10,7 +10,7 @@ import { waitForRuntime } from "#sdk/runs/runs.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 
-/** The Runtimes that `krt local up --runtimes` can create. A local cluster pulls no images; they matter only on a real cluster. */
+/** The built-in Runtimes. A local cluster pulls no images; they matter only on a real cluster. */
 const images = {
   bash: "docker.io/library/debian:bookworm-slim",
   python: "docker.io/library/python:3.13-slim",
@@ -20,6 +20,8 @@ const images = {
 type Name = keyof typeof images;
 
 const names = Object.keys(images) as Name[];
+
+export const isBuiltInRuntime = (name: unknown): name is Name => names.some((known) => known === name);
 
 /** Namespace of these Runtimes. */
 const namespace = "default";
@@ -51,9 +53,8 @@ export async function provideRuntimes(
 ): Promise<void> {
   if (wanted.length === 0) return;
   const { client } = deps;
-  const spec = { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } };
-  await unlessThere(() => client.of(persistentVolumeClaims).create({ metadata: { name: claim, namespace }, spec }));
-  for (const name of wanted) await unlessThere(() => client.of(runtimes).create(runtimeOf(name)));
+  await unlessThere(() => client.of(persistentVolumeClaims).create(artifactClaim(namespace)));
+  for (const name of wanted) await unlessThere(() => client.of(runtimes).create(runtimeOf(name, namespace)));
   await Promise.all(wanted.map((name) => waitForRuntime(name, { ...deps, namespace }, signal)));
 }
 
@@ -65,7 +66,12 @@ async function unlessThere(create: () => Promise<unknown>): Promise<void> {
   }
 }
 
-function runtimeOf(name: Name): New<Runtime> {
+export const artifactClaim = (namespace: string) => ({
+  metadata: { name: claim, namespace },
+  spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
+});
+
+export function runtimeOf(name: Name, namespace: string): New<Runtime> {
   return {
     metadata: { name, namespace, annotations: { [sharedCoresAnnotation]: String(navigator.hardwareConcurrency) } },
     spec: {

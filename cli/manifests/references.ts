@@ -39,7 +39,7 @@ function namesOf(manifests: readonly Manifest[], kind: string, namespace: string
     .map(({ object }) => object.metadata.name);
 }
 
-function referencesOf({ resource, object }: Manifest): Reference[] {
+export function referencesOf({ resource, object }: Manifest): Reference[] {
   const spec = object.spec;
   switch (resource.kind) {
     case "Run":
