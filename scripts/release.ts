@@ -12,6 +12,7 @@ import { parseArgs, promisify } from "node:util";
 import { lockedPackages, type Sbom } from "./build/sbom.ts";
 import { packChart } from "./release/chart.ts";
 import { imageSbom, isPackageMetadata } from "./release/image-sbom.ts";
+import { packNpmPackage } from "./release/npm-package.ts";
 import { readOciImage } from "./release/oci-image.ts";
 import { provenance, type Resource } from "./release/provenance.ts";
 import { buildWheel } from "./release/wheel.ts";
@@ -32,7 +33,7 @@ export async function release({ directory, images, builder }: ReleaseOptions): P
   await mkdir(join(directory, "charts"), { recursive: true });
   const scratch = await mkdtemp(join(tmpdir(), "release-"));
   try {
-    await run("npm", "pack", "--silent", "--pack-destination", directory);
+    await packNpmPackage(root, directory);
     await buildWheel(root, join(scratch, "python.wheel"), directory);
     const { version } = JSON.parse(await readFile(join(root, "package.json"), "utf8")) as { readonly version: string };
     const bill = (name: string, sbom: Sbom) =>
