@@ -7,6 +7,8 @@ const localShutdownMs = 30_000;
 /** The commands that must stop or clean up something when they are interrupted. */
 const gracePeriods: Readonly<Record<string, number>> = {
   run: clusterCleanupMs,
+  map: clusterCleanupMs,
+  "workflow exec": clusterCleanupMs,
   "workflow run": clusterCleanupMs,
   "session start": clusterCleanupMs,
   "session exec": clusterCleanupMs,
