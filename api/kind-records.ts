@@ -321,7 +321,7 @@ const workflowRun = defineKind({
       '.status.jobs.*.steps[?(@.phase=="Suspended")].name',
       "Gate (approval step) that is waiting to be resumed.",
     ),
-    text("Lacks", ".status.waiting.reason", "Machine-readable reason why a job is waiting."),
+    text("Waiting", ".status.waiting.reason", "Machine-readable reason why a job is waiting."),
     // A column shows the first value that its path finds.
     text(
       "Progress",

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { fittedTableLines, tableLines } from "./table.ts";
 
-const headers = ["NAME", "WORKFLOW", "PHASE", "REASON", "GATE", "LACKS", "PROGRESS", "AGE"];
+const headers = ["NAME", "WORKFLOW", "PHASE", "REASON", "GATE", "WAITING", "PROGRESS", "AGE"];
 const rows = [
   ["release-to-production-x7k2p", "release-to-production", "Running", "", "approve", "", "3/35", "5m"],
   ["ci-4bq9z", "ci", "Failed", "JobFailed", "", "", "35/35", "2h"],
