@@ -110,3 +110,17 @@ export function pathsOverlap(first: string, second: string): boolean {
   const [a, b] = [withoutDotPrefix(first), withoutDotPrefix(second)];
   return a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
 }
+
+/** Returns pairs of indexes of paths that overlap, without comparing all pairs. A path sorts directly before the paths below it. */
+export function overlappingPaths(paths: readonly string[]): [earlier: number, later: number][] {
+  const sorted = paths
+    .map((path, index) => ({ prefix: `${withoutDotPrefix(path)}/`, index }))
+    .sort((a, b) => Number(a.prefix > b.prefix) - Number(a.prefix < b.prefix));
+  const pairs: [number, number][] = [];
+  let outer: (typeof sorted)[number] | undefined;
+  for (const path of sorted) {
+    if (outer === undefined || !path.prefix.startsWith(outer.prefix)) outer = path;
+    else pairs.push([Math.min(outer.index, path.index), Math.max(outer.index, path.index)]);
+  }
+  return pairs;
+}

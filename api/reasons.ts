@@ -229,8 +229,8 @@ const workflow = {
     "Write the artifact to KRUNTIME_ARTIFACTS_DIR in the job that produces it. The message lists the available artifacts.",
   ],
   ArtifactAmbiguous: [
-    "Two matrix instances produced artifacts with the same name, or more than 32 artifacts match the patterns of one step.",
-    "Give each instance's artifacts different names, or download the artifacts in several steps.",
+    "Two matrix instances produced artifacts with the same name, or one step selects more artifacts than it can download.",
+    "To download from every instance, use `jobs.JOB.instances.*.artifacts.NAME`. To reduce the number of artifacts, store several files as one directory.",
   ],
   ArtifactStoreMismatch: [
     "The job that produces an artifact and the job that uses it do not share an artifact store.",
@@ -243,6 +243,10 @@ const workflow = {
   ConditionNotMet: [
     "The job or step was skipped because its `if` condition was false.",
     "If it should have run, correct the condition.",
+  ],
+  MatrixEmpty: [
+    "The job succeeded without running, because its matrix has no combinations and `strategy.allow-empty` is true.",
+    "If you expected instances, check the value from which the matrix is computed.",
   ],
   LeftOut: [
     "A job of a GitHub workflow was skipped because no machine matches its `runs-on` labels, or because `--job` or `--matrix` did not select it.",

@@ -220,7 +220,9 @@ test("a matrix has the artifacts of its instances, and each name appears once", 
   expect(from(of({ a: ref }), of({ a: ref }))).toMatchObject({
     ok: false,
     reason: "ArtifactAmbiguous",
-    message: expect.stringMatching(/jobs "build.0" and "build.1" both produced an artifact with that name$/),
+    message: expect.stringMatching(
+      /jobs "build.0" and "build.1" both produced an artifact with that name; .* use jobs.build.instances.\*.artifacts.a$/,
+    ),
   });
   expect(from(of({ b: ref }), of(undefined))).toMatchObject({
     reason: "ArtifactMissing",
@@ -260,8 +262,8 @@ test.each([
   ],
   [
     "more than a Run takes",
-    { test: leaving("Succeeded", ...Array.from({ length: 33 }, (_, n) => `a${n}`)) },
-    "33 artifacts, but the limit is 32",
+    { test: leaving("Succeeded", ...Array.from({ length: 1025 }, (_, n) => `a${n}`)) },
+    "1025 artifacts, but the limit is 1024",
   ],
 ])("a pattern that finds %s fails the job", (_, jobs, expected) => {
   expect(resolveArtifacts(collector("*"), jobs, {})).toEqual({

@@ -1,15 +1,15 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { type RunArtifactInput, RunSpec } from "#api/kinds/run.ts";
+import type { RunArtifactInput } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { boundOf } from "#api/schema.ts";
 import { describeStore, storeLocations } from "#api/store-location.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { listOf } from "./field-error.ts";
 import { instanceKey } from "./matrix.ts";
 import { chainOf, type JobPlan, type RunValues, runsOnOf, stepsOf } from "./plan.ts";
 import { type ArtifactSource, checkArtifactName, fitsPattern, isFromJob } from "./references.ts";
-import { memberOf } from "./values.ts";
+import { downloadLimitError } from "./run-size.ts";
+import { instanceStatuses, memberOf, outcomeOf } from "./values.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>> | undefined;
 
@@ -30,9 +30,6 @@ const failure = (reason: ArtifactFailure["reason"], message: string): ArtifactFa
   message,
 });
 
-/** The maximum number of inputs of a Run. */
-const maxInputs = boundOf(RunSpec.properties.artifactInputs);
-
 /**
  * Resolves all artifacts that a job's steps download, before its first Run. The producers have finished, so a missing artifact
  * fails the job immediately, with a message that lists the available artifacts.
@@ -49,10 +46,8 @@ export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues
       if ("ok" in found) return found;
       taken.push(...found);
     }
-    if (taken.length > maxInputs) {
-      const message = `step "${step.name}" uses ${taken.length} artifacts, but the limit is ${maxInputs}; spread them over several steps`;
-      return failure("ArtifactAmbiguous", message);
-    }
+    const tooLarge = downloadLimitError(`step "${step.name}"`, taken.length, Buffer.byteLength(JSON.stringify(taken)));
+    if (tooLarge !== undefined) return failure(tooLarge.reason, `${tooLarge.message}. ${tooLarge.advice}`);
     if (taken.length > 0) inputs.set(step.name, taken);
   }
   return { ok: true, inputs };
@@ -73,11 +68,12 @@ export function resolveReference(
     const ref = memberOf(values.inputs as RunValues["inputs"], source.input);
     return typeof ref === "object" ? [{ ref, path: source.path }] : [];
   }
-  const { job: producer, name: template, isPattern, path } = source;
+  const { job: producer, name: template, isPattern, perInstance, path } = source;
   const known = evaluateTemplate(template, values);
   const wrong = known.ok ? checkArtifactName(known.value)?.message : known.message;
   if (!known.ok || wrong !== undefined)
     return failure("ExpressionFailed", `${step} needs an artifact from job "${producer}": ${wrong}`);
+  if (perInstance) return gatherInstances({ producer, name: known.value, isPattern, path }, step, jobs);
   const status = memberOf(jobs, producer) ?? { phase: "Waiting" };
   const where = (name: string) => `${step} needs artifact "${name}" from job "${producer}"`;
   if (!isPattern && status.phase !== "Succeeded")
@@ -96,9 +92,34 @@ export function resolveReference(
     if (second !== undefined)
       return failure(
         "ArtifactAmbiguous",
-        `${where(name)}, but jobs "${found.id}" and "${second.id}" both produced an artifact with that name`,
+        `${where(name)}, but jobs "${found.id}" and "${second.id}" both produced an artifact with that name; to download from every instance, use jobs.${producer}.instances.*.artifacts${isPattern ? "" : `.${name}`}`,
       );
     inputs.push({ ref, path: isPattern ? `${path}/${name}` : path });
+  }
+  return inputs;
+}
+
+/**
+ * Selects artifacts from every instance of a matrix. A name is required of the instances that succeeded, and leaves out the other
+ * instances, whose files may be incomplete. The directories have three digits, so that they sort in the order of the matrix.
+ */
+function gatherInstances(
+  { producer, name, isPattern, path }: { producer: string; name: string; isPattern: true | undefined; path: string },
+  step: string,
+  jobs: Jobs,
+): RunArtifactInput[] | ArtifactFailure {
+  const inputs: RunArtifactInput[] = [];
+  for (const [index, instance] of instanceStatuses(jobs, producer).entries()) {
+    if (!isPattern && outcomeOf(instance) !== "success") continue;
+    const stored = Object.keys(instance.artifacts ?? {}).sort();
+    for (const selected of isPattern ? stored.filter((each) => fitsPattern(each, name)) : [name]) {
+      const ref = memberOf(instance.artifacts, selected);
+      if (ref === undefined) {
+        const message = `${step} needs artifact "${name}" from job "${instanceKey(producer, index)}", which did not produce it (available artifacts: ${listOf(stored)}); if the artifact is optional, use pattern`;
+        return failure("ArtifactMissing", message);
+      }
+      inputs.push({ ref, path: `${path}/${String(index).padStart(3, "0")}/${selected}` });
+    }
   }
   return inputs;
 }

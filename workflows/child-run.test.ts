@@ -164,10 +164,10 @@ const failures: Record<
     want: /steps\.first\.outputs\.x` contains a NUL character/,
   },
   "a value over the limit of a variable": {
-    run: `echo \${{ format('{0}{0}{0}{0}{0}', steps.first.outputs.x) }}`,
-    outputs: { x: "x".repeat(8192) },
+    run: `echo \${{ format('{0}{0}{0}{0}{0}!', steps.first.outputs.x) }}`,
+    outputs: { x: "€".repeat(8192) },
     reason: "ExpressionFailed",
-    want: /has 40960 characters, but the limit is 32768; use an artifact/,
+    want: /has 122881 bytes, but the limit is 122880; use an artifact/,
   },
   "values over the limit together": {
     run: Array.from({ length: 40 }, (_, n) => `echo \${{ format('${n}{0}', steps.first.outputs.x) }}`).join("\n"),

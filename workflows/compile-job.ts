@@ -2,7 +2,7 @@ import type { Work } from "#util/work.ts";
 import { compileCommon } from "./compile-common.ts";
 import { compileConcurrency } from "./compile-concurrency.ts";
 import { knownSteps } from "./compile-steps.ts";
-import { compileStrategy } from "./compile-strategy.ts";
+import { compileStrategy, matrixKeys } from "./compile-strategy.ts";
 import { compileEnv, compileTexts } from "./compile-texts.ts";
 import type { NeededJob } from "./expressions/contexts.ts";
 import { jobScopes } from "./expressions/scopes.ts";
@@ -72,9 +72,14 @@ export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work
 
 /** Describes a job as the expressions of other jobs see it. */
 export function neededJob(id: string, job: PlainJob | undefined, uses: Uses): NeededJob {
+  const matrix = job?.strategy && { keys: matrixKeys(job.strategy.matrix) };
+  return { id, outputs: outputNames(job, uses), ...(matrix && { matrix }) };
+}
+
+function outputNames(job: PlainJob | undefined, uses: Uses): NeededJob["outputs"] {
   const outputs = job === undefined ? [] : fixedOutputs(job);
-  if (outputs.length > 0) return { id, outputs };
-  if (job?.uses === undefined) return { id, outputs: Object.keys(job?.outputs ?? {}) };
+  if (outputs.length > 0) return outputs;
+  if (job?.uses === undefined) return Object.keys(job?.outputs ?? {});
   const used = uses.workflow(job.uses);
-  return { id, outputs: used.kind === "plan" ? [...used.plan.outputs.keys()] : undefined };
+  return used.kind === "plan" ? [...used.plan.outputs.keys()] : undefined;
 }

@@ -27,19 +27,20 @@ export function compileStrategy(
     return { keys: undefined, errors: [required(at, "a strategy must have a matrix", advice)] };
   }
   const { value, errors } = compileValue(spec.matrix, scope, at);
-  const keys = keysOf(spec.matrix);
+  const keys = matrixKeys(spec.matrix);
   if (errors.length > 0) return { keys, errors };
-  const maxParallel = spec["max-parallel"];
+  const { "max-parallel": maxParallel, "allow-empty": allowEmpty = false } = spec;
   const rest = { ...(maxParallel === undefined ? {} : { maxParallel }), failFast: spec["fail-fast"] ?? true };
-  if (value.kind !== "constant") return { strategy: { matrix: { kind: "dynamic", value }, ...rest }, keys, errors: [] };
-  const expanded = expandMatrix(job, value.value);
+  if (value.kind !== "constant")
+    return { strategy: { matrix: { kind: "dynamic", value, allowEmpty }, ...rest }, keys, errors: [] };
+  const expanded = expandMatrix(job, value.value, { allowEmpty });
   if (!expanded.ok) return { keys, errors: [invalid(under(at, ...expanded.path), expanded.message, expanded.advice)] };
   const matrix: MatrixPlan = { kind: "static", instances: expanded.instances };
   return { strategy: { matrix, ...rest }, keys, errors: [] };
 }
 
 /** Returns the keys that a matrix gives its instances, if they are written literally. */
-function keysOf(matrix: unknown): readonly string[] | undefined {
+export function matrixKeys(matrix: unknown): readonly string[] | undefined {
   if (typeof matrix !== "object" || matrix === null) return undefined;
   const { include, exclude: _, ...axes } = matrix as Record<string, unknown>;
   if (include !== undefined && !Array.isArray(include)) return undefined;

@@ -31,8 +31,9 @@ export function compileEnv(
       continue;
     }
     const text = String(value);
-    if (text.length > limits.variableLength) {
-      const message = `the value has ${text.length} characters, but the limit is ${limits.variableLength}`;
+    const bytes = Buffer.byteLength(text);
+    if (bytes > limits.variableBytes) {
+      const message = `the value has ${bytes} bytes, but the limit is ${limits.variableBytes}`;
       errors.push(tooLong(at, message, "Store long values in a file."));
     }
     const { template, errors: problems } = compileTemplate(text, scope(), at, "alone");

@@ -19,7 +19,7 @@ import { compileArtifactOutputs } from "./passed-artifacts.ts";
 import { plainJobs } from "./plain/jobs.ts";
 import { plainTriggers } from "./plain/triggers.ts";
 import { type Compiled, gateOf, type JobPlan, type StepPlan, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
-import { withStepLimit } from "./run-size.ts";
+import { withSizeLimits } from "./run-size.ts";
 import { scheduleErrors } from "./scheduled-run.ts";
 import { stepKind } from "./steps/kinds.ts";
 import type { Uses } from "./uses.ts";
@@ -77,7 +77,7 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
     return { ok: false, errors: [invalid(path, message, `Specify 1 to ${maxJobs} jobs.`)] };
   }
   const dialect = compileDialect(spec, where, uses);
-  if (dialect !== undefined) return withStepLimit(yield* dialect, path);
+  if (dialect !== undefined) return withSizeLimits(yield* dialect, path);
   const errors: FieldError[] = [];
   const jobs = plainJobs(spec, path, errors);
   const on = plainTriggers(spec, where.path, errors);
@@ -129,7 +129,7 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
   }
   return errors.length > 0
     ? { ok: false, errors }
-    : withStepLimit(
+    : withSizeLimits(
         { ok: true, plan: { order: graph.order, jobs: plans, env, inputs, outputs, artifactOutputs, ...head } },
         path,
       );

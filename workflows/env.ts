@@ -64,8 +64,9 @@ export function scriptVariables(
       return undefined;
     }
     length += value.length;
-    if (value.length > limits.variableLength) {
-      return `${what} has ${value.length} characters, but the limit is ${limits.variableLength}; use an artifact for larger values`;
+    const bytes = Buffer.byteLength(value);
+    if (bytes > limits.variableBytes) {
+      return `${what} has ${bytes} bytes, but the limit is ${limits.variableBytes}; use an artifact for larger values`;
     }
     if (length > limits.variablesLength) {
       return `the values of all variables and expressions total more than ${limits.variablesLength} characters`;

@@ -35,7 +35,10 @@ export function instancesOf(job: string, matrix: MatrixPlan, values: ContextValu
     }
   }
   const result = evaluateValueTemplate(matrix.value, values);
-  return result.ok ? expandMatrix(job, result.value) : failed(result.message);
+  if (!result.ok) return failed(result.message);
+  const expanded = expandMatrix(job, result.value, matrix);
+  if (expanded.ok || !expandMatrix(job, result.value, { allowEmpty: true }).ok) return expanded;
+  return { ...expanded, advice: "To accept an empty matrix, set strategy.allow-empty to true." };
 }
 
 type Values = Readonly<Record<string, unknown>>;
@@ -54,12 +57,13 @@ const form = "Use a map of lists, for example {version: [1, 2]}. The exclude and
  *
  * @param matrix any JSON value
  */
-export function expandMatrix(job: string, matrix: unknown): Instances {
+export function expandMatrix(job: string, matrix: unknown, { allowEmpty = false } = {}): Instances {
   if (!isObject(matrix)) return failed("a matrix must be a map of lists");
   const { include = [], exclude = [], ...axes } = matrix;
   for (const [key, values] of Object.entries(axes)) {
     if (!Array.isArray(values)) return failed(`"${key}" is not a list`, [key]);
-    if (values.length === 0) return failed(`"${key}" has no values`, [key], "Give it at least one value.");
+    if (values.length === 0 && !allowEmpty)
+      return failed(`"${key}" has no values`, [key], "Give it at least one value.");
   }
   for (const [key, rows] of Object.entries({ include, exclude })) {
     if (!Array.isArray(rows)) return failed(`${key} is not a list`, [key]);
@@ -77,12 +81,16 @@ export function expandMatrix(job: string, matrix: unknown): Instances {
   const size = lists.reduce((product, [, values]) => product * values.length, lists.length === 0 ? 0 : 1);
   if (size > maxInstances || (include as Values[]).length > maxInstances)
     return tooMany(Math.max(size, maxInstances + 1));
+  // A map that was meant to extend the combinations of an empty list must not become an instance without that value.
+  const fillsEmptyLists = (row: Values) =>
+    lists.every(([key, values]) => values.length > 0 || keyIn(row, key) !== undefined);
   const rows = included(
     combinations(lists).filter((row) => !(exclude as Values[]).some((out) => contains(row, out))),
-    include as Values[],
+    (include as Values[]).filter(fillsEmptyLists),
     axes,
   );
-  if (rows.length === 0) return failed("the matrix has no combinations left", [], "Exclude fewer combinations.");
+  if (rows.length === 0 && !allowEmpty)
+    return failed("the matrix has no combinations left", [], "Exclude fewer combinations.");
   if (rows.length > maxInstances) return tooMany(rows.length);
   return { ok: true, instances: rows.map((values, index) => ({ key: instanceKey(job, index), index, values })) };
 }
@@ -98,7 +106,8 @@ const tooMany = (count: number): Instances =>
   );
 
 function combinations(lists: readonly (readonly [key: string, values: readonly unknown[]])[]): Values[] {
-  if (lists.length === 0) return [];
+  // With an empty list, the size limit does not restrict the product of the other lists.
+  if (lists.length === 0 || lists.some(([, values]) => values.length === 0)) return [];
   let rows: Values[] = [{}];
   for (const [key, values] of lists) rows = rows.flatMap((row) => values.map((value) => ({ ...row, [key]: value })));
   return rows;

@@ -127,7 +127,7 @@ export interface MatrixInstance {
 /** A job's instances, or the value from which they are computed after the job's needs have finished. */
 export type MatrixPlan =
   | { readonly kind: "static"; readonly instances: readonly MatrixInstance[] }
-  | { readonly kind: "dynamic"; readonly value: ValueTemplate }
+  | { readonly kind: "dynamic"; readonly value: ValueTemplate; readonly allowEmpty: boolean }
   | { readonly kind: "dialect"; readonly value: unknown; evaluate(contexts: ContextValues): unknown };
 
 /** Several instances of a job. */

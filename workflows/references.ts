@@ -15,6 +15,8 @@ export interface ArtifactReference {
   readonly name: Template;
   /** Set if the name is a pattern. `path` is then the directory for all matching artifacts. */
   readonly isPattern?: true;
+  /** Set if every instance of the matrix gets a numbered directory below `path`. */
+  readonly perInstance?: true;
   /** The destination, relative to the working directory. */
   readonly path: string;
 }
@@ -36,16 +38,20 @@ export interface Sources {
   readonly uses?: Pick<Uses, "workflow">;
 }
 
-const form = /^jobs\.([A-Za-z][A-Za-z0-9_-]{0,62})\.artifacts(?:\.(.+))?$/s;
+type ParsedReference = Pick<ArtifactReference, "job" | "perInstance"> & { readonly name?: string };
+
+const form = /^jobs\.([A-Za-z][A-Za-z0-9_-]{0,62})(\.instances\.\*)?\.artifacts(?:\.(.+))?$/s;
 
 /**
- * Parses `jobs.JOB.artifacts.NAME`. A job id has no dot, so everything after `.artifacts.` is the name, including dots. Without
+ * Parses `jobs.JOB[.instances.*].artifacts.NAME`. A job id has no dot, so everything after `.artifacts.` is the name, including dots. Without
  * a name, it refers to all of the job's artifacts. Returns `undefined` if the string has another form.
  */
-export function parseArtifactReference(from: string): { job: string; name?: string } | undefined {
+export function parseArtifactReference(from: string): ParsedReference | undefined {
   const match = form.exec(from);
-  const [, job, name] = match ?? [];
-  return job === undefined ? undefined : { job, ...(name !== undefined && { name }) };
+  const [, job, instances, name] = match ?? [];
+  return job === undefined
+    ? undefined
+    : { job, ...(name !== undefined && { name }), ...(instances && { perInstance: true }) };
 }
 
 /**
@@ -75,7 +81,7 @@ export function checkArtifacts(
       if (pattern !== undefined)
         errors.push(forbidden(`${at}.pattern`, "an input is a single artifact", "Remove pattern."));
     } else if (source.name !== undefined && pattern !== undefined) {
-      const advice = `Use from: jobs.${source.job}.artifacts, or remove pattern.`;
+      const advice = `Use from: ${from.slice(0, -source.name.length - 1)}, or remove pattern.`;
       errors.push(
         forbidden(`${at}.pattern`, "pattern cannot be used when the from field refers to a single artifact", advice),
       );
@@ -84,7 +90,7 @@ export function checkArtifacts(
       const field = `${at}.${isPattern ? "pattern" : "from"}`;
       const { template, errors: problems } = compileTemplate(source.name ?? pattern ?? "*", scope, field);
       errors.push(...problems);
-      references.push({ job: source.job, name: template, path: destination, ...(isPattern && { isPattern }) });
+      references.push({ ...source, name: template, path: destination, ...(isPattern && { isPattern }) });
     }
     const violation = checkDestination(destination);
     if (violation !== undefined) errors.push(invalid(`${at}.path`, violation.message, violation.advice));
@@ -108,8 +114,8 @@ export function compileSingleArtifact(
   const source = checkSource(from, jobId, sources);
   if ("input" in source) return { ...source, path: "" };
   if ("message" in source) errors.push(invalid(field, source.message, source.advice));
-  else if (source.name === undefined) {
-    errors.push(invalid(field, `"${from}" does not name an artifact`, "Use jobs.JOB.artifacts.NAME."));
+  else if (source.name === undefined || source.perInstance) {
+    errors.push(invalid(field, `"${from}" does not name one artifact`, "Use jobs.JOB.artifacts.NAME."));
   } else {
     const name = compileTemplate(source.name, scope, field);
     errors.push(...name.errors);
@@ -137,7 +143,7 @@ function checkSource(
   from: string,
   jobId: string | undefined,
   { jobs, graph, artifactInputs = [], uses }: Sources,
-): { job: string; name?: string } | { input: string } | PathViolation {
+): ParsedReference | { input: string } | PathViolation {
   if (from.startsWith("inputs.")) {
     const input = from.slice("inputs.".length);
     if (artifactInputs.includes(input)) return { input };
@@ -170,6 +176,9 @@ function checkSource(
       message: `job "${jobId}" does not list job "${job}" in needs`,
       advice: `Add "${job}" to the needs of "${jobId}". Current needs: ${listOf(needs)}.`,
     };
+  }
+  if (reference.perInstance && jobs[job]?.strategy === undefined) {
+    return { message: `job "${job}" has no matrix, so it has no instances`, advice: 'Remove ".instances.*".' };
   }
   const { uses: called, batch } = jobs[job] ?? {};
   if (batch !== undefined) {

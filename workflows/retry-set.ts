@@ -122,6 +122,7 @@ function chosenOf(
     const fieldPath = ["strategy", "matrix", ...known.path].join(".");
     return { error: `${fieldPath} of job "${job.id}": ${known.message}; ${known.advice}` };
   }
+  if (known.instances.length === 0) return "all";
   const left = new Set(keys);
   const seesOtherTotal = known.instances.length !== keys.length && usesStrategy(job, ["job-total", "max-parallel"]);
   const seesIndex = usesStrategy(job, ["job-index"]);
@@ -185,7 +186,8 @@ export function missingArtifact(
       const [producer, name] = [source.job, source.name.text];
       // The Runs of a called Workflow belong to another WorkflowRun. The calling job's status keeps the artifacts.
       const holders = plan.jobs.get(producer)?.work.kind === "workflow" ? undefined : runUids;
-      const why = missingOf(jobs, set.get(producer), producer, { name, isOptional }, holders);
+      const wanted = { name, isOptional: source.perInstance ?? isOptional };
+      const why = missingOf(jobs, set.get(producer), producer, wanted, holders);
       if (why !== undefined) return `${part} of job "${id}" needs artifact "${name}" from job "${producer}", ${why}`;
     }
   }

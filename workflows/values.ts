@@ -126,18 +126,37 @@ export function jobValues(
     const result = isCancelled ? "cancelled" : status && resultOf(status);
     if (result === undefined) return [];
     const value = { outputs: status?.outputs ?? {}, result };
-    // The outcome makes missing outputs empty, as it does for a step. It is not enumerable, so `toJSON(needs)` omits it.
-    if (dialect === undefined)
-      Object.defineProperty(value, "outcome", { get: () => (hasToleratedFailure(jobs, id) ? "failure" : result) });
+    // These members are not enumerable, so `toJSON(needs)` omits them.
+    if (dialect === undefined) {
+      Object.defineProperties(value, {
+        // An outcome other than success makes missing outputs empty, as it does for a step.
+        outcome: { get: () => (mayLackOutputs(jobs, id) ? "failure" : result) },
+        instances: { get: () => instanceStatuses(jobs, id).map(instanceValues) },
+      });
+    }
     return [[dialect?.idOf(id) ?? id, value] as const];
   });
   return Object.fromEntries(members);
 }
 
-/** Reports whether a job, or an instance of its matrix, failed with `continue-on-error`. */
-function hasToleratedFailure(jobs: Jobs, id: string): boolean {
-  const { continued = false, instances = 0 } = memberOf(jobs, id) ?? {};
-  return continued || Array.from({ length: instances }).some((_, index) => memberOf(jobs, `${id}.${index}`)?.continued);
+/** Returns the instances of a job in the order of its matrix. */
+export const instanceStatuses = (jobs: Jobs, id: string): JobStatus[] =>
+  Array.from(
+    { length: memberOf(jobs, id)?.instances ?? 0 },
+    (_, index) => memberOf(jobs, `${id}.${index}`) ?? { phase: "Waiting" },
+  );
+
+const instanceValues = (status: JobStatus) => ({
+  matrix: status.matrix ?? {},
+  outputs: status.outputs ?? {},
+  result: resultOf(status),
+  outcome: outcomeOf(status),
+});
+
+/** Reports whether a job has an empty matrix, or the job or one of its instances failed with `continue-on-error`. */
+function mayLackOutputs(jobs: Jobs, id: string): boolean {
+  const { continued = false, reason } = memberOf(jobs, id) ?? {};
+  return continued || reason === "MatrixEmpty" || instanceStatuses(jobs, id).some((instance) => instance.continued);
 }
 
 /** Returns the values that a step can use from the finished steps before it. */

@@ -65,7 +65,8 @@ export const batchWork = {
     }),
   ),
   env: run.env,
-  artifactInputs: run.artifactInputs,
+  // Every chunk has a copy of this list.
+  artifactInputs: { ...run.artifactInputs, maxItems: 32 },
   resources: run.resources,
   priority: run.priority,
 };

@@ -141,15 +141,15 @@ export const StepSpec = Type.Object(
         Type.Object({
           from: Type.String({
             description:
-              "Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job, or `inputs.NAME` for an artifact input.",
+              "Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job, or `inputs.NAME` for an artifact input. Use `jobs.JOB.instances.*.artifacts.NAME` to download from every instance of a matrix, into numbered directories.",
             maxLength: 512,
             pattern:
-              "^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts\\..+$|^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts$|^inputs\\..+$",
+              "^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts\\..+$|^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts$|^inputs\\..+$|^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.instances\\.\\*\\.artifacts(\\..+)?$",
           }),
           pattern: Type.Optional(
             Type.String({
               description:
-                "Downloads only the artifacts whose names match this pattern, when `from` is `jobs.JOB.artifacts`. `*` matches any string, and `?` matches one character.",
+                "Downloads only the artifacts whose names match this pattern, when `from` ends with `.artifacts`. `*` matches any string, and `?` matches one character.",
               minLength: 1,
               maxLength: 512,
             }),
@@ -317,6 +317,12 @@ export const JobSpec = Type.Object(
           ),
           "max-parallel": Type.Optional(
             Type.Integer({ description: "Maximum number of instances that run at the same time.", minimum: 1 }),
+          ),
+          "allow-empty": Type.Optional(
+            Type.Boolean({
+              description:
+                "If true, a matrix without combinations succeeds instead of failing the job. Defaults to false.",
+            }),
           ),
           "fail-fast": Type.Optional(
             Type.Boolean({

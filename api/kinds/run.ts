@@ -124,7 +124,7 @@ const EnvVar = Type.Object(
       maxLength: 256,
       pattern: variableName.source,
     }),
-    value: Type.Optional(Type.String({ description: "Value of the variable.", maxLength: 32768 })),
+    value: Type.Optional(Type.String({ description: "Value of the variable.", maxLength: 122880 })),
     valueFrom: Type.Optional(
       Type.Object(
         {
@@ -241,7 +241,7 @@ export const RunSpec = Type.Object(
     mode: Type.Optional(Mode),
     workspace: Type.Optional(WorkspaceReference),
     artifactInputs: Type.Optional(
-      AtomicList(RunArtifactInput, { description: "Artifacts to download before the program starts.", maxItems: 32 }),
+      AtomicList(RunArtifactInput, { description: "Artifacts to download before the program starts.", maxItems: 1024 }),
     ),
     affinity: Type.Optional(
       Type.Object(

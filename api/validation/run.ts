@@ -1,7 +1,7 @@
 import { isReservedVariable } from "../environment.ts";
 import type { FieldError } from "../field-error.ts";
 import type { Run } from "../kinds/run.ts";
-import { checkRelativePath, pathsOverlap, withoutDotPrefix } from "../paths.ts";
+import { checkRelativePath, overlappingPaths, withoutDotPrefix } from "../paths.ts";
 import { checkAmounts, checkLimits } from "./amounts.ts";
 import { checkBackoff, checkDuration } from "./duration.ts";
 import type { Rule } from "./rule.ts";
@@ -45,17 +45,13 @@ export const runPaths: Rule<Run> = ({ spec }) => {
     ...checkPath("spec.source.inlinePath", spec.source?.inlinePath),
     ...checkPath("spec.mode.task.entrypoint", spec.mode?.task?.entrypoint),
     ...inputs.flatMap(({ path }, index) => checkPath(`spec.artifactInputs[${index}].path`, path)),
-    ...inputs.flatMap(({ path }, index) => {
-      const twin = inputs.findIndex((other) => pathsOverlap(other.path, path));
-      if (twin === index) return [];
-      return [
-        duplicate(
-          `spec.artifactInputs[${index}].path`,
-          `"${path}" overlaps with "${inputs[twin]?.path}" in artifactInputs[${twin}]`,
-          "Give each artifact a separate path.",
-        ),
-      ];
-    }),
+    ...overlappingPaths(inputs.map(({ path }) => path)).map(([twin, index]) =>
+      duplicate(
+        `spec.artifactInputs[${index}].path`,
+        `"${inputs[index]?.path}" overlaps with "${inputs[twin]?.path}" in artifactInputs[${twin}]`,
+        "Give each artifact a separate path.",
+      ),
+    ),
   ];
 };
 

@@ -1,7 +1,7 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import { type FormerInstance, JobStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { parseTime } from "#util/time.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import type { StopRequest } from "../job/cancel.ts";
 import { newJob } from "../job/machine.ts";
 import { awaitsNeeds, type CommonJobEvent, failsByIf, finished, needsGuards, skipsByIf } from "../job/start.ts";
@@ -77,6 +77,11 @@ function cancel(fields: updates.JobFields, event: Instances): updates.JobFields 
   return updates.stopped({ ...fields, ...event.ending }, event);
 }
 
+function succeedEmpty(fields: updates.JobFields, { now }: { readonly now: number }): updates.JobFields {
+  const ended = updates.succeed({ ...fields, startTime: timestamp(now) }, { now });
+  return { ...ended, reason: "MatrixEmpty", message: "the matrix has no combinations" };
+}
+
 /** The lifecycle of a matrix job. Its instances are separate entries in `status.jobs`. */
 export const jobMatrixMachine = setup({
   types: {} as StoredTypes<updates.JobFields, JobMatrixEvent, JobMatrixEffect>,
@@ -88,6 +93,8 @@ export const jobMatrixMachine = setup({
   },
   guards: {
     ...needsGuards,
+    /** The matrix has no combinations. Such a matrix is valid only with `allow-empty`. */
+    hasNoInstances: (_, { instances }: { instances: number }) => instances === 0,
     /** `fail-fast` is on, an instance failed in this attempt of the run without `continue-on-error`, and another is unfinished. */
     failsFast: (_, event: Instances) =>
       event.failFast === true &&
@@ -116,12 +123,21 @@ export const jobMatrixMachine = setup({
         ...awaitsNeeds,
         IF_EVALUATED: [...skipsByIf, failsByIf],
         CANNOT_START: failsToStart(updates.close),
-        MATRIX_RESOLVED: {
-          target: "Running",
-          actions: write(updates.expand),
-          description: "The job's dependencies are satisfied. Its instances are added to the status.",
-          meta: { writer: "controller" },
-        },
+        MATRIX_RESOLVED: [
+          {
+            guard: { type: "hasNoInstances", params: ({ event }) => event },
+            target: "Succeeded",
+            actions: write(succeedEmpty),
+            description: "The matrix is empty, so there is nothing to run.",
+            meta: { writer: "controller", reason: "MatrixEmpty" },
+          },
+          {
+            target: "Running",
+            actions: write(updates.expand),
+            description: "The job's dependencies are satisfied. Its instances are added to the status.",
+            meta: { writer: "controller" },
+          },
+        ],
       },
     },
     Running: {
@@ -163,7 +179,7 @@ export const jobMatrixMachine = setup({
       },
     },
     ...withParent("Finished", finished, {
-      Succeeded: { tags: ["terminal"], description: "Every instance succeeded." },
+      Succeeded: { tags: ["terminal"], description: "Every instance succeeded, or the matrix was empty." },
       Failed: { tags: ["terminal"], description: "An instance failed, or the matrix could not be evaluated." },
       Cancelled: {
         tags: ["terminal"],

@@ -5,6 +5,8 @@ export interface NeededJob {
   readonly id: string;
   /** Names of its declared outputs, or undefined if they are not known yet. */
   readonly outputs: readonly string[] | undefined;
+  /** The job's matrix, if it has one, with its keys if they are known. */
+  readonly matrix?: { readonly keys: readonly string[] | undefined };
 }
 
 /** A step, as later expressions see it. */
@@ -76,14 +78,23 @@ export function needsContext(job: string, jobs: readonly string[], needs: readon
 export const jobsContext = (jobs: readonly NeededJob[]): Members =>
   membersOf(
     "job",
-    jobs.map(({ id, outputs }) => [
-      id,
-      membersOf("property", [
-        ["outputs", valuesOf("output", outputs)],
-        ["result", leaf],
-      ]),
-    ]),
+    jobs.map((job) => [job.id, finishedJobContext(job)]),
   );
+
+function finishedJobContext({ id, outputs, matrix }: NeededJob): Members {
+  const common = [
+    ["outputs", valuesOf("output", outputs)],
+    ["result", leaf],
+  ] as const;
+  if (matrix === undefined) {
+    return {
+      ...membersOf("property", common),
+      explain: (name) => (same(name, "instances") ? `job "${id}" has no matrix, so it has no instances` : undefined),
+    };
+  }
+  const item = membersOf("property", [...common, ["outcome", leaf], ["matrix", matrixContext(matrix.keys)]]);
+  return membersOf("property", [...common, ["instances", { kind: "list", item }]]);
+}
 
 const stepContext = (outputs?: readonly string[]): Shape =>
   membersOf("property", [

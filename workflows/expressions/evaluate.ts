@@ -156,6 +156,7 @@ class StrictEvaluator extends Evaluator {
 
   override visitIndexAccess(node: IndexAccess): data.ExpressionData {
     const reference = this.#references.get(node);
+    if (reference?.itemPath) return withEmptyValues(this.valueAt(reference.path), reference.itemPath);
     if (reference !== undefined) return this.valueAt([...reference.path, ...this.#computedKey(reference.path, node)]);
     return super.visitIndexAccess(node);
   }
@@ -249,6 +250,16 @@ function isEmptyWhenMissing([context = "", name, outputs, key]: readonly string[
   if (typeof members !== "object" || members === null || !Object.hasOwn(members, name)) return false;
   const { result, outcome = result } = Reflect.get(members, name) as { outcome?: unknown; result?: unknown };
   return typeof outcome === "string" && outcome !== "success";
+}
+
+/** Gives an empty string to each item that lacks a value. A wildcard would omit these items, and shift the later values. */
+function withEmptyValues(list: data.ExpressionData, [map = "", key]: readonly string[]): data.ExpressionData {
+  if (key === undefined || !(list instanceof data.Array)) return list;
+  for (const item of list.values()) {
+    const values = item instanceof data.Dictionary ? item.get(map) : undefined;
+    if (values instanceof data.Dictionary && values.get(key) === undefined) values.add(key, new data.StringData(""));
+  }
+  return list;
 }
 
 function member(value: unknown, name: string, parent: string): unknown {

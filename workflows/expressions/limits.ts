@@ -13,8 +13,8 @@ export const limits = {
   expressionsInWorkflow: 8192,
   /** Characters in any value during evaluation. Outputs are limited to 8 KiB each and 64 KiB in total. */
   valueLength: 1_048_576,
-  /** Characters in the value of a Run's environment variable. Matches the schema. */
-  variableLength: 32_768,
+  /** Bytes in the value of a Run's environment variable. Linux allows 128 KiB, including the name. */
+  variableBytes: 122_880,
   /** Characters in all values of one script, so that the Run stays well below the object size limit. */
   variablesLength: 262_144,
 } as const;

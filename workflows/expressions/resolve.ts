@@ -14,7 +14,7 @@ import { TokenType } from "@actions/expressions/lexer";
 import { listOf } from "../field-error.ts";
 import { quotesAdvice } from "../yaml-words.ts";
 import type { Scope } from "./scopes.ts";
-import { type Shape, same } from "./shape.ts";
+import { type List, type Shape, same } from "./shape.ts";
 
 /** What an expression refers to. */
 export interface Reference {
@@ -23,6 +23,8 @@ export interface Reference {
    * last key, it refers to all values. The evaluator handles anything after a whole context or a deep value.
    */
   readonly path: readonly string[];
+  /** If the path leads to a list, the names that are read from its items, such as `["outputs", "tag"]`. */
+  readonly itemPath?: readonly string[];
 }
 
 /** A name that does not exist, with the offset in the expression. */
@@ -39,6 +41,8 @@ export interface Resolved {
   /** Names of the functions that are called, in lower case. */
   readonly functions: ReadonlySet<string>;
 }
+
+type Resolution = { node: Expr; reference: Reference } | ResolveError;
 
 /** One step of `a.b['c']`, which is a name or a computed index, with its position. */
 interface Link {
@@ -96,20 +100,25 @@ function linkOf(node: IndexAccess): Link {
   return { node, name: undefined, star: node.index instanceof Star, offset: offsetOf(node) };
 }
 
-function follow(
-  root: ContextAccess,
-  links: readonly Link[],
-  scope: Scope,
-  whole: boolean,
-): { node: Expr; reference: Reference } | ResolveError {
+function follow(root: ContextAccess, links: readonly Link[], scope: Scope, whole: boolean): Resolution {
   const found = [...scope.contexts].find(([name]) => same(name, root.name.lexeme));
   if (found === undefined) {
     return { offset: root.name.range.start.column, message: `unknown name "${root.name.lexeme}"` };
   }
-  const path = [found[0]];
-  let shape: Shape = found[1];
-  let node: Expr = root;
-  let text = path[0];
+  return descend({ node: root, shape: found[1], path: [found[0]] }, links, whole);
+}
+
+/** The part of an access that has been resolved so far. */
+interface Prefix<Kind extends Shape = Shape> {
+  readonly node: Expr;
+  readonly shape: Kind;
+  readonly path: readonly string[];
+}
+
+function descend(prefix: Prefix, links: readonly Link[], whole: boolean): Resolution {
+  const path = [...prefix.path];
+  let { node, shape } = prefix;
+  let text = path.join(".");
   for (const [index, link] of links.entries()) {
     if (shape.kind === "values") return lastLink(links, index, shape, path, text);
     if (shape.kind === "leaf") return { offset: link.offset, message: `"${text}" is a string and has no properties` };
@@ -117,6 +126,7 @@ function follow(
       const message = `"${text}.*" is a list and cannot be used as a string`;
       return { offset: link.offset, message, advice: "Pass it to contains, join or toJSON." };
     }
+    if (shape.kind === "list") return listItems({ node, shape, path }, link, links.slice(index + 1), whole);
     if (link.star) return allMembers(links, index, shape, node, path);
     if (link.name === undefined) {
       return {
@@ -140,12 +150,32 @@ function follow(
     node = link.node;
   }
   if (shape.kind === "leaf" || whole) return { node, reference: { path } };
+  if (shape.kind === "list") {
+    const message = `"${text}" is a list and cannot be used as a string`;
+    return { offset: offsetOf(node), message, advice: `Use toJSON(${text}).` };
+  }
   const [example = "NAME"] = shape.kind === "members" ? shape.names() : [];
   return {
     offset: offsetOf(node),
     message: `"${text}" is an object and cannot be used as a string`,
     advice: `Select a property, for example ${text}.${example}, or use toJSON(${text}).`,
   };
+}
+
+/** Checks the names after an index or a wildcard. The reference is to the whole list, from which the evaluator selects. */
+function listItems(
+  { node, shape, path }: Prefix<List>,
+  index: Link,
+  rest: readonly Link[],
+  whole: boolean,
+): Resolution {
+  if (index.name !== undefined && !/^\d+$/.test(index.name)) {
+    const text = path.join(".");
+    const advice = `Use ${text}.*.${index.name} for all items, or ${text}[0].${index.name} for the first item.`;
+    return { offset: index.offset, message: `"${text}" is a list and has no properties`, advice };
+  }
+  const item = descend({ node: index.node, shape: shape.item, path: [...path, "*"] }, rest, whole);
+  return "message" in item ? item : { node, reference: { path, itemPath: item.reference.path.slice(path.length + 1) } };
 }
 
 /**
@@ -158,10 +188,13 @@ function allMembers(
   shape: Shape & { kind: "members" },
   node: Expr,
   path: readonly string[],
-): { node: Expr; reference: Reference } | ResolveError {
+): Resolution {
   const next = links[index + 1];
   const [sample = ""] = shape.names();
   const inner = shape.find(sample)?.shape;
+  if (next?.name !== undefined && inner?.kind === "members" && inner.find(next.name)?.shape.kind === "list") {
+    return { offset: next.offset, message: `"${next.name}" cannot follow "*"`, advice: `Name one ${shape.noun}.` };
+  }
   const unknown = next?.name !== undefined && inner?.kind === "members" && inner.find(next.name) === undefined;
   if (!unknown || next === undefined) return { node, reference: { path } };
   return {
@@ -178,7 +211,7 @@ function lastLink(
   shape: Shape & { kind: "values" },
   path: readonly string[],
   text: string | undefined,
-): { node: Expr; reference: Reference } | ResolveError {
+): Resolution {
   const link = links[index];
   const next = links[index + 1];
   if (link === undefined) throw new Error("internal error: the reference has no property at this index");

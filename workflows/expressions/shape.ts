@@ -3,7 +3,7 @@
  * time, such as steps and jobs. Leaves are values, whose keys may be known (declared outputs) or unknown (the outputs
  * of a step).
  */
-export type Shape = Members | Values | Leaf;
+export type Shape = Members | Values | List | Leaf;
 
 /** Members that are known at compile time, each with its own shape. */
 export interface Members {
@@ -30,6 +30,12 @@ export interface Values {
    * booleans.
    */
   readonly deep?: true;
+}
+
+/** A list whose length is known only at run time. */
+export interface List {
+  readonly kind: "list";
+  readonly item: Members;
 }
 
 /** A single value without members. */

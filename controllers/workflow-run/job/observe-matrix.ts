@@ -4,7 +4,7 @@ import type { jobMatrixMachine } from "#machines/job-matrix/machine.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import { sumOfJobs } from "#machines/work/derive.ts";
 import { instancesOf } from "#workflows/matrix.ts";
-import { stepCount, stepLimitError } from "#workflows/run-size.ts";
+import { sizeLimitError, stepCount } from "#workflows/run-size.ts";
 import { limitsOf, memberOf } from "#workflows/values.ts";
 import { bytesOf, jobBytes, outputsFit, stepBytes } from "../status/budget.ts";
 import { budgetOf, type JobContext, jobValuesOf } from "./context.ts";
@@ -68,10 +68,10 @@ function matrixError(context: JobContext): StartError | undefined {
     };
   }
   const { instances } = known;
-  const tooMany = stepLimitError(plan, { ...context.values }, (id) =>
+  const tooMany = sizeLimitError(plan, { ...context.values }, (id) =>
     id === job.id ? instances.length : memberOf(jobs, id)?.instances,
   );
-  if (tooMany !== undefined) return { reason: "StatusTooLarge", message: tooMany.message };
+  if (tooMany !== undefined) return { reason: tooMany.reason, message: tooMany.message };
   // Check the space for all instances at once, because a matrix is useless if some instances cannot be listed.
   const values = instances.reduce((sum, each) => sum + bytesOf(each.values), 0);
   if (context.runBudget.fits(values + instances.length * (jobBytes + stepBytes * stepCount(job)))) return undefined;

@@ -24,7 +24,7 @@ import { compilingWorkflow } from "#workflows/compile-workflow.ts";
 import { hasRunNumbers, withRootContext, withRunNumbers } from "#workflows/dialects.ts";
 import type { Templates, WorkflowPlan } from "#workflows/plan.ts";
 import { inputsOfRun } from "#workflows/run-inputs.ts";
-import { withStepLimit } from "#workflows/run-size.ts";
+import { withSizeLimits } from "#workflows/run-size.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { readSnapshot, type Snapshot, snapshotOf } from "#workflows/snapshot.ts";
 import { asSubmitted } from "#workflows/submitted.ts";
@@ -95,7 +95,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     const source = withInputs({ kind: "plan", compiled: result, inputs: {} }, run);
     if ((run.status?.phase ?? "Pending") !== "Pending") return source;
     const values = { ...runValues(run, source.inputs) };
-    return { ...source, compiled: withStepLimit(source.compiled, "spec.inputs", values) };
+    return { ...source, compiled: withSizeLimits(source.compiled, "spec.inputs", values) };
   }
 
   /** Collects the current version of the Workflow that a root run executes, and of everything that it uses. */

@@ -49,6 +49,11 @@ export const jobMatrixArrangements = arranged<WorkflowStage, JobMatrixEvent>({
       [expand],
     ),
     scene(
+      "an empty matrix with allow-empty",
+      { jobs: { build: job([step("test")], { strategy: { ...matrix([]), "allow-empty": true } }) } },
+      [{ type: "MATRIX_RESOLVED", instances: 0, now }],
+    ),
+    scene(
       "a matrix with fail-fast",
       { jobs: { build: job([step("test")], { strategy: { matrix: { n: [1, 2] } } }) } },
       [expand],

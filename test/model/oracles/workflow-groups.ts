@@ -73,7 +73,7 @@ const jobMatrixRules: Oracle = {
     Running: always("INSTANCES_SEEN"),
   },
   leadsTo: {
-    MATRIX_RESOLVED: ["Running"],
+    MATRIX_RESOLVED: ({ event }) => [field(event, "instances") === 0 ? "Succeeded" : "Running"],
     CANNOT_START: ["Failed"],
   },
   writersOf: () => ["controller"],

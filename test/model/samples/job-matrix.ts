@@ -47,6 +47,7 @@ const samples: Samples<JobMatrixEvent> = {
     { ...instancesSeen(failedAt(2, "WorkspaceLost"), failedAt(1, "StepFailed")), outputs, failFast: true },
   ],
   MATRIX_RESOLVED: [
+    { type: "MATRIX_RESOLVED", instances: 0, now: at(1) },
     { type: "MATRIX_RESOLVED", instances: 2, now: at(1) },
     {
       type: "MATRIX_RESOLVED",

@@ -23,7 +23,7 @@ export function generateInputs(dice: Dice): Record<string, string | number | boo
     flag: dice.chance(0.3),
     count: dice.int(1, 3),
     target: dice.pick(["test", "live", "live"]),
-    list: dice.pick(["[2]", "[2,1]", "[3,1]", "[1,2,3]"]),
+    list: dice.pick(["[]", "[2]", "[2,1]", "[3,1]", "[1,2,3]"]),
   };
   return Object.fromEntries(dice.some(Object.entries(values), 0.35));
 }

@@ -90,11 +90,24 @@ function generateJob(
     ...(wants("concurrency", owner.grouping) && generateConcurrency(context, isCall ? `calls${owner.depth}` : "jobs")),
     ...job.spec,
   };
-  return { ...job, spec };
+  const downloads = isMatrix ? job.downloads?.flatMap((download) => [download, gathering(download)]) : undefined;
+  return { ...job, spec, ...(downloads && { downloads }) };
 }
 
-const scopeOf = ({ id, output }: GeneratedJob): Scope => ({
-  values: [`needs.${id}.outputs.${output}`, `needs.${id}.outputs.${output} || 'none'`, `needs.${id}.result`],
+const gathering = (download: Download): Download => ({
+  ...download,
+  from: download.from.replace(".artifacts", ".instances.*.artifacts"),
+});
+
+const scopeOf = ({ id, output, spec }: GeneratedJob): Scope => ({
+  values: [
+    `needs.${id}.outputs.${output}`,
+    `needs.${id}.outputs.${output} || 'none'`,
+    `needs.${id}.result`,
+    ...(spec.strategy ? [`outputs.${output}`, "matrix.size", "result", "outcome"] : []).map(
+      (member) => `join(needs.${id}.instances.*.${member})`,
+    ),
+  ],
   tests: [`needs.${id}.result == 'success'`, `needs.${id}.result != 'skipped'`],
 });
 
@@ -117,6 +130,7 @@ function generateStrategy(
   };
   return {
     matrix,
+    ...(isComputed && dice.chance(0.7) && { "allow-empty": true }),
     ...(dice.chance(0.4) && { "fail-fast": dice.chance(0.2) }),
     ...(dice.chance(0.3) && { "max-parallel": dice.int(1, 2) }),
   };
@@ -159,6 +173,7 @@ function generateStepsJob(context: GeneratorContext, { id, owner, needs, scope, 
     downloads: needs.flatMap(({ downloads = [] }) => downloads),
     uploads: [
       ...(hasFile ? [`sim artifact file-${isMatrix ? embed("matrix.size") : 1}`] : []),
+      ...(hasFile && isMatrix ? ["sim artifact part"] : []),
       ...(hasItems ? ["sim items items 1 2 3"] : []),
     ],
   });
@@ -167,13 +182,17 @@ function generateStepsJob(context: GeneratorContext, { id, owner, needs, scope, 
     ...generateEnv(dice, "job", scope),
     ...(dice.chance(0.15) && generateTimeout(dice)),
     ...(wants("isolation", 0.04) && { isolation: "Pod" as const }),
-    outputs: { value: output, ...(dice.chance(0.4) && { list: dice.pick(["[2,1]", `[${embed("run.attempt")},5]`]) }) },
+    outputs: {
+      value: output,
+      ...(dice.chance(0.4) && { list: dice.pick(["[2,1]", "[]", `[${embed("run.attempt")},5]`]) }),
+    },
     steps,
   };
   const from = `jobs.${id}.artifacts`;
   const downloads = [
     { from: `${from}.file-1`, path: id },
     { from, path: id },
+    ...(isMatrix ? [{ from: `${from}.part`, path: id }] : []),
     { from, pattern: "*-1", path: id },
   ];
   return { id, output: "value", spec, hasItems, ...(hasFile && { downloads }) };

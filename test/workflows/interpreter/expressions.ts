@@ -34,7 +34,7 @@ const operators: readonly (readonly [string, (a: unknown, b: unknown) => unknown
 ];
 
 function evaluate(expression: string, contexts: Contexts, status?: Status): unknown {
-  const tokens = [...(expression.match(/'[^']*'|[\w.-]+(\(\))?|[=!]=|&&|\|\||\S/g) ?? [])];
+  const tokens = [...(expression.match(/'[^']*'|[\w.*-]+(\(\))?|[=!]=|&&|\|\||\S/g) ?? [])];
   function binary(level: number): unknown {
     const [symbol, apply] = operators[level] ?? [];
     if (apply === undefined) return operand();
@@ -46,6 +46,7 @@ function evaluate(expression: string, contexts: Contexts, status?: Status): unkn
     const token = tokens.shift() ?? "";
     if (token === "!") return !operand();
     if (token === "fromJSON") return fromJson(operand());
+    if (token === "join") return [operand()].flat().join();
     if (token.endsWith("()")) return token === "always()" || Reflect.get(status ?? {}, token.slice(0, -2));
     if (token.startsWith("'")) return token.slice(1, -1);
     if (/^(\d+|true|false)$/.test(token)) return JSON.parse(token);
@@ -66,6 +67,8 @@ function fromJson(text: unknown): unknown {
 
 /** A missing output has no value if its step or job succeeded, and is otherwise an empty string. */
 function lookUp(path: string, contexts: Contexts): unknown {
+  const [list = "", member] = path.split(".*.");
+  if (member !== undefined) return (lookUp(list, contexts) as Contexts[]).map((item) => lookUp(member, item));
   const read = (keys: string[]) => keys.reduce<unknown>((value, key) => Reflect.get(Object(value), key), contexts);
   const keys = path.split(".");
   return read(keys) ?? (read([...keys.slice(0, 2), "hasAllOutputs"]) ? undefined : "");

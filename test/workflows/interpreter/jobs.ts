@@ -97,12 +97,16 @@ function* runJob(run: RunState, id: string, job: JobSpec): Task<JobResult> {
 
 function* runMatrix(whole: Instance, id: string): Task<JobResult> {
   const { run, job } = whole;
-  const { matrix: written, "fail-fast": failsFast = true, "max-parallel": limit = Infinity } = job.strategy ?? {};
-  const combinations = tryEvaluate(() => expandMatrix(written, whole.contexts));
+  const { "fail-fast": failsFast = true, "max-parallel": limit = Infinity } = job.strategy ?? {};
+  const combinations = tryEvaluate(() => expandMatrix(job, whole.contexts));
   if (combinations === undefined) return { phase: "Failed", isTolerated: job["continue-on-error"] === true };
   const results = combinations.map((matrix) => run.keptInstances.get(instanceKey(id, matrix)));
   const limits = [run.slots, { free: limit }];
   whole.countAttempt(0);
+  if (combinations.length === 0) {
+    run.applied.add("matrix: is empty");
+    return { phase: "Succeeded", isEmptyMatrix: true };
+  }
   let hasFailed = false;
   const isCancelled = anyOf(whole.isCancelled, () => failsFast && hasFailed);
   function* finish(matrix: Contexts, index: number): Task {

@@ -80,6 +80,10 @@ export function applyRetry(
     (id) => isNewlyWanted(id) || resultOf(id).ranForStop || isCleanupJob(current, specOf(id)),
   );
   const dependents = dependentsOf([...requested, ...gated, ...cleanup]);
+  const keepsInstances = (id: string) =>
+    resultOf(id).instances && ![...changed, ...dependents, ...gated, ...cleanup].includes(id);
+  const isInvalid = (id: string) => !tryEvaluate(() => expandMatrix(specOf(id), runContexts(current)));
+  if (recomputed.filter(keepsInstances).some(isInvalid)) return undefined;
   for (const [cause, jobs] of Object.entries({ selected, changed, recomputed, gated, cleanup, dependents })) {
     if (jobs.length > 0) applied.add(`Retry: reruns jobs (${cause})`);
   }
@@ -106,9 +110,7 @@ export function applyRetry(
       changedInputs.length > 0 || dependents.includes(id) || (cleanup.includes(id) && "strategy" in specOf(id));
     const isWhole = [...changed, ...dependents, ...gated, ...cleanup].includes(id);
     const remaining =
-      recomputed.includes(id) &&
-      !isWhole &&
-      tryEvaluate(() => expandMatrix(specOf(id).strategy?.matrix, runContexts(current)));
+      recomputed.includes(id) && !isWhole && tryEvaluate(() => expandMatrix(specOf(id), runContexts(current)));
     for (const result of resultOf(id).instances ?? [resultOf(id)]) {
       const key = instanceKey(id, result.matrix);
       if (remaining && !remaining.some((matrix) => instanceKey(id, matrix) === key)) continue;
@@ -150,6 +152,7 @@ function lacksKeptArtifact(old: StoredRun, { workflow, jobs: kept }: StoredRun):
   return Object.entries(workflow.jobs)
     .filter(([id, job]) => !kept.has(id) && !job.batch && !mayStaySkipped(id))
     .flatMap(([, job]) => downloadsOf(job))
+    .filter(({ from }) => !from.includes(".instances."))
     .some(({ from }) => {
       const [, id = "", , name] = from.split(".");
       const producer = kept.get(id);
@@ -165,7 +168,7 @@ function hasGate(program: Program, { uses = "", steps = [] }: JobSpec): boolean 
 function usesChangedStrategy(run: StoredRun, id: string, index: number): boolean {
   const job = required(run.workflow.jobs[id]);
   const before = required(run.jobs.get(id)?.instances);
-  const after = tryEvaluate(() => expandMatrix(job.strategy?.matrix, runContexts(run))) ?? [];
+  const after = tryEvaluate(() => expandMatrix(job, runContexts(run))) ?? [];
   const uses = (name: string) => JSON.stringify(job).includes(`strategy.${name}`);
   const hasMoved = instanceKey(id, before[index]?.matrix) !== instanceKey(id, after[index]);
   return (uses("job-total") && before.length !== after.length) || (uses("job-index") && hasMoved);

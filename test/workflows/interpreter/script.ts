@@ -58,8 +58,16 @@ export const downloadsOf = ({ batch, steps = [] }: JobSpec) =>
 /** Returns `PATH=PRODUCER` for each artifact that a step receives. */
 export function findDownloads(run: Pick<RunState, "jobs">, downloads: NonNullable<StepSpec["artifacts"]>): string[] {
   return downloads.flatMap(({ from, pattern = "*", path }) => {
-    const [, id = "", , name] = from.split(".");
+    const [, id = "", , name] = from.replace(".instances.*", "").split(".");
     const job = run.jobs.get(id);
+    if (from.includes(".instances.")) {
+      return (job?.instances ?? []).flatMap(({ phase, artifacts = {} }, index) => {
+        if (name !== undefined && phase !== "Succeeded") return [];
+        const own = Object.entries(artifacts).filter(([stored]) => matchesGlob(stored, name ?? pattern));
+        if (name !== undefined && own.length === 0) throw new EvaluationError(`${from} is missing`);
+        return own.map(([stored, producer]) => `${path}/${`00${index}`.slice(-3)}/${stored}=${producer}`);
+      });
+    }
     const found = (job?.instances ?? [job])
       .flatMap((instance) => Object.entries(instance?.artifacts ?? {}))
       .filter(([stored]) => matchesGlob(stored, name ?? pattern));

@@ -47,6 +47,7 @@ export interface JobResult extends Result {
   readonly workspace?: Workspace;
   readonly hasCalled?: boolean;
   readonly matrix?: Contexts;
+  readonly isEmptyMatrix?: boolean;
   readonly instances?: readonly JobResult[];
   /** A newer member of its concurrency group replaced the job. */
   readonly isReplaced?: boolean;
@@ -149,13 +150,18 @@ const outcomes = { Succeeded: "success", Failed: "failure", Cancelled: "cancelle
 export const conclusionOf = ({ phase, isTolerated }: Result) =>
   phase === "Failed" && isTolerated ? "success" : outcomes[phase];
 
+function resultValues(result: JobResult): Contexts {
+  const { outputs, matrix, phase } = result;
+  const conclusion = conclusionOf(result);
+  return { outputs, matrix, outcome: outcomes[phase], conclusion, result: conclusion };
+}
+
 /** Returns the `steps`, `needs` or `jobs` context. */
 export function resultsContext(results: Iterable<readonly [string, JobResult]>): Contexts {
   const entries = [...results].map(([id, result]) => {
-    const conclusion = conclusionOf(result);
-    const { outputs, phase, instances = [result] } = result;
-    const hasAllOutputs = instances.every((instance) => instance.phase === "Succeeded");
-    return [id, { outputs, hasAllOutputs, outcome: outcomes[phase], conclusion, result: conclusion }];
+    const { instances = [result] } = result;
+    const hasAllOutputs = !result.isEmptyMatrix && instances.every((instance) => instance.phase === "Succeeded");
+    return [id, { ...resultValues(result), hasAllOutputs, instances: result.instances?.map(resultValues) ?? [] }];
   });
   return Object.fromEntries(entries);
 }

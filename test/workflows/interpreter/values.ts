@@ -1,6 +1,7 @@
 /** Inputs, outputs and matrices. */
+import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { type Contexts, looselyEqual, render, type Strings, tryEvaluate } from "./expressions.ts";
+import { type Contexts, EvaluationError, looselyEqual, render, type Strings, tryEvaluate } from "./expressions.ts";
 import type { Phase } from "./state.ts";
 
 type Declarations = Pick<WorkflowSpec, "inputs" | "outputs">;
@@ -33,12 +34,20 @@ export function withOutputs(
 }
 
 /** Returns the values of each instance, by GitHub's rules. */
-export function expandMatrix(matrix: unknown, contexts: Contexts): Contexts[] {
-  const { include = [], exclude = [], ...axes } = matrix as { include?: Contexts[]; exclude?: Contexts[] };
+export function expandMatrix({ strategy }: JobSpec, contexts: Contexts): Contexts[] {
+  const {
+    include = [],
+    exclude = [],
+    ...axes
+  } = Object(strategy?.matrix) as { include?: Contexts[]; exclude?: Contexts[] };
   let combinations: Contexts[] = [{}];
 
   for (const [key, axis] of Object.entries(axes)) {
     const values: unknown[] = Array.isArray(axis) ? axis : JSON.parse(render(axis, contexts));
+    if (values.length === 0) {
+      if (!strategy?.["allow-empty"]) throw new EvaluationError(`${key} has no values`);
+      return include.filter((entry) => key in entry);
+    }
     combinations = combinations.flatMap((others) => values.map((value) => ({ ...others, [key]: value })));
   }
   const matches = (combination: Contexts, entry: Contexts) =>

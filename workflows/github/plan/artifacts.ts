@@ -1,13 +1,14 @@
 /** Looks up the artifacts that a step can download, at the time when the step starts. */
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { type RunArtifactInput, RunSpec } from "#api/kinds/run.ts";
+import type { RunArtifactInput } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { boundOf } from "#api/schema.ts";
 import { type StoreOwner, unreadable } from "../../artifacts.ts";
 import { fitsPattern } from "../../references.ts";
+import { maxDownloads } from "../../run-size.ts";
 import type { AvailableArtifact } from "../../runner-protocol.ts";
 
-const maxInputs = boundOf(RunSpec.properties.artifactInputs);
+/** The limit for a step that might not use the artifacts at all. */
+const maxSpeculativeDownloads = 32;
 
 /** Returns the artifacts of some jobs, oldest first. If several jobs have used the same name, the job that started last wins. */
 export function artifactsOf(jobs: Iterable<JobStatus>): ArtifactRef[] {
@@ -52,7 +53,7 @@ export function stageArtifacts(
   }
   const inputs = wanted
     .filter((ref) => unreadable(ref, runtime) === undefined)
-    .slice(0, maxInputs)
+    .slice(0, query === undefined ? maxSpeculativeDownloads : maxDownloads)
     .map((ref, index) => ({ ref, path: `.krt-artifacts/${index}` }));
   const available = artifacts.map(({ name }) => {
     const path = inputs.find(({ ref }) => ref.name === name)?.path;

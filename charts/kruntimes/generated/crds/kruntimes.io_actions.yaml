@@ -222,12 +222,12 @@ spec:
                             - path
                           properties:
                             from:
-                              description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job.
+                              description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job. Use `jobs.JOB.instances.*.artifacts.NAME` to download from every instance of a matrix, into numbered directories.
                               type: string
-                              pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$
+                              pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.instances\.\*\.artifacts(\..+)?$
                               maxLength: 512
                             pattern:
-                              description: Downloads only the artifacts whose names match this pattern, when `from` is `jobs.JOB.artifacts`. `*` matches any string, and `?` matches one character.
+                              description: Downloads only the artifacts whose names match this pattern, when `from` ends with `.artifacts`. `*` matches any string, and `?` matches one character.
                               type: string
                               minLength: 1
                               maxLength: 512

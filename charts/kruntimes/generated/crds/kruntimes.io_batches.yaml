@@ -477,7 +477,7 @@ spec:
                       value:
                         description: Value of the variable.
                         type: string
-                        maxLength: 32768
+                        maxLength: 122880
                       valueFrom:
                         description: Reads the value from a Secret or ConfigMap, which must be listed in the Runtime's spec.
                         type: object

@@ -680,7 +680,7 @@ spec:
                 artifactInputs:
                   description: Artifacts to download before the program starts.
                   type: array
-                  maxItems: 32
+                  maxItems: 1024
                   x-kubernetes-list-type: atomic
                   items:
                     type: object
@@ -1149,7 +1149,7 @@ spec:
                       value:
                         description: Value of the variable.
                         type: string
-                        maxLength: 32768
+                        maxLength: 122880
                       valueFrom:
                         description: Reads the value from a Secret or ConfigMap, which must be listed in the Runtime's spec.
                         type: object
