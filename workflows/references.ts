@@ -43,8 +43,8 @@ type ParsedReference = Pick<ArtifactReference, "job" | "perInstance"> & { readon
 const form = /^jobs\.([A-Za-z][A-Za-z0-9_-]{0,62})(\.instances\.\*)?\.artifacts(?:\.(.+))?$/s;
 
 /**
- * Parses `jobs.JOB[.instances.*].artifacts.NAME`. A job id has no dot, so everything after `.artifacts.` is the name, including dots. Without
- * a name, it refers to all of the job's artifacts. Returns `undefined` if the string has another form.
+ * Parses `jobs.JOB[.instances.*].artifacts.NAME`. A job id has no dot, so everything after `.artifacts.` is the name, including
+ * dots. Without a name, it refers to all of the job's artifacts. Returns `undefined` if the string has another form.
  */
 export function parseArtifactReference(from: string): ParsedReference | undefined {
   const match = form.exec(from);
