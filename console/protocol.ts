@@ -23,6 +23,7 @@ export type {
   TestCall,
   TestCallResult,
   WorkflowOutline,
+  WorkflowPermissions,
 } from "./schemas.ts";
 export type { Ask, LogTopic, Selection, TerminalNotice } from "./socket-schemas.ts";
 export type { Watchable } from "./watchable.ts";

@@ -1,6 +1,6 @@
 /** The requests and responses of the console's routes. The page imports only their types, through protocol.ts. */
 import { Type } from "@sinclair/typebox";
-import { Count, Flag, type Infer, Model, Resource, Text } from "#api/contract.ts";
+import { Closed, Count, Flag, type Infer, Model, Resource, Text } from "#api/contract.ts";
 import type { StepSpec } from "#api/kinds/job.ts";
 import { type WorkflowActionSpec, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import { Enum, MapOf, Time } from "#api/schema.ts";
@@ -60,6 +60,7 @@ export const PlannedStep = Model("PlannedStep", "A step as it was defined.", {
     Text("The step's `name` as it was written, if that differs from its ID. It can contain expressions."),
   ),
   chart: Enum(["step", "step-gate", "step-action"], { description: "The statechart that drives the step." }),
+  script: Type.Optional(Text("The step's `run` as it was written.")),
   answers: Type.Optional(
     Resource<NonNullable<NonNullable<StepSpec["suspend"]>["outputs"]>>("The values that a gate asks for, by name."),
   ),
@@ -74,6 +75,9 @@ const job = {
 export const PlannedJob = Model("PlannedJob", "A job of a WorkflowRun as it was defined.", {
   ...job,
   title: Type.Optional(Text("The job's `name`, which can contain expressions.")),
+  timeout: Type.Optional(Text("The job's `timeout`.")),
+  workflowTimeout: Type.Optional(Text("The `timeout` of the job's Workflow.")),
+  outputs: Type.Optional(Type.Array(Type.String(), { description: "The names of the job's outputs." })),
   steps: Type.Array(PlannedStep),
 });
 export type PlannedJob = Infer<typeof PlannedJob>;
@@ -110,6 +114,11 @@ export const BatchPermissions = Model("BatchPermissions", "What the user may do 
 });
 export type BatchPermissions = Infer<typeof BatchPermissions>;
 
+export const WorkflowPermissions = Model("WorkflowPermissions", "What the user may do with one Workflow.", {
+  change: Flag("Whether the user may pause and resume the Workflow's schedule."),
+});
+export type WorkflowPermissions = Infer<typeof WorkflowPermissions>;
+
 const ErrorExample = Type.Object({
   index: Count("The position of the item, starting at 0."),
   item: Text("The start of the item."),
@@ -133,6 +142,13 @@ export type ItemErrors = Infer<typeof ItemErrors>;
 
 export const StartRequest = Type.Object({
   inputs: Type.Optional(MapOf(Type.Unknown(), { description: "The inputs as the user typed them." })),
+  from: Type.Optional(
+    Type.String({
+      description: "The name or UID of an earlier run of the Workflow, whose other settings the new run copies.",
+      minLength: 1,
+      maxLength: 253,
+    }),
+  ),
 });
 export type StartRequest = Infer<typeof StartRequest>;
 
@@ -143,6 +159,19 @@ export const ActionRequest = Type.Object({
       "The field `resume`, `stop` or `retry` of the WorkflowAction. The API server validates it.",
     ),
   ),
+});
+
+export const RetryPreviewRequest = Closed({
+  nodeFieldSelector: Type.Optional(Type.String({ description: "Selects the jobs.", maxLength: 1024 })),
+  restartSuccessful: Type.Optional(Flag("Whether the selected jobs run again even if they succeeded.")),
+  failedItems: Type.Optional(Flag("Whether batch jobs keep their successful items.")),
+  fromFailedStep: Type.Optional(Flag("Whether jobs keep their finished steps.")),
+});
+
+export const ScheduleRequest = Closed({
+  index: Count("The position of the entry in `on.schedule`, starting at 0."),
+  generation: Count("The generation of the Workflow to which the position refers."),
+  suspend: Flag("Whether to pause the entry."),
 });
 
 export const ActionResult = Type.Object({

@@ -36,11 +36,14 @@ export async function plannedJobs(
   const jobs = plainJobs({ jobs: written });
   const { order, needs } = buildGraph(jobs, "spec.jobs").graph;
   return order.map((id) => {
-    const { name: title, steps = [] } = jobs[id] ?? {};
+    const { name: title, timeout, outputs, steps = [] } = jobs[id] ?? {};
     return {
       id,
       ...(title !== undefined && { title: titleOf(title, workflow, run) }),
       needs: needs.get(id) ?? [],
+      ...(timeout !== undefined && { timeout }),
+      ...(workflow?.timeout !== undefined && { workflowTimeout: workflow.timeout }),
+      ...(outputs !== undefined && { outputs: Object.keys(outputs) }),
       steps: steps.map((step) =>
         plannedStep(step.title ? { ...step, title: titleOf(step.title, workflow, run) } : step),
       ),
@@ -48,11 +51,12 @@ export async function plannedJobs(
   });
 }
 
-function plannedStep({ name, title, suspend, uses }: PlainStep): PlannedStep {
+function plannedStep({ name, title, suspend, uses, run, task }: PlainStep): PlannedStep {
   return {
     name,
     ...(title && title !== name && { title }),
     chart: suspend !== undefined ? "step-gate" : uses !== undefined ? "step-action" : "step",
+    ...(run !== undefined && task === undefined && { script: run }),
     ...(suspend?.outputs !== undefined && { answers: suspend.outputs }),
   };
 }

@@ -22,6 +22,7 @@ import { addObjectRoutes } from "./object-routes.ts";
 import { addOpenApiRoute } from "./openapi.ts";
 import { requireIntent, requireLocalHost, requireSameOrigin, securityHeaders } from "./page-rules.ts";
 import { addReportRoutes } from "./report-routes.ts";
+import { addRetryPreviewRoutes } from "./retry-preview-routes.ts";
 import { addRunRoutes } from "./run-routes.ts";
 import { addSessionRoutes, type Introduction } from "./session-routes.ts";
 import { SharedWatches } from "./shared-watches.ts";
@@ -108,6 +109,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   addSingleSignOnRoutes(app, { ...options, cookies });
   addObjectRoutes(app, callerOf, withGithubValues);
   addActionRoutes(app, callerOf, options);
+  addRetryPreviewRoutes(app, callerOf, clock);
   addStartRoutes(app, callerOf);
   addArchiveRoutes(app, callerOf);
   addWorkflowRoutes(app, callerOf, clock);

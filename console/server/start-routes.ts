@@ -2,6 +2,7 @@ import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { Text } from "#api/contract.ts";
 import { formatFieldError } from "#api/field-error.ts";
+import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
@@ -30,8 +31,9 @@ export function addStartRoutes(app: FastifyInstance, callerOf: CallerOf): void {
     async (request) => {
       const { client } = await callerOf(request);
       const { namespace, name } = request.params;
-      const { inputs = {} } = request.body;
+      const { inputs = {}, from } = request.body;
       const { spec } = await client.of(workflows).get({ namespace, name });
+      const earlier = from === undefined ? undefined : await client.of(workflowRuns).get({ namespace, name: from });
       const compiled = compileInputs(plainTriggers(spec).inputs, "spec.inputs");
       const read = inputValues(compiled.inputs, inputs, `Workflow ${name}`, "inputs");
       if (!read.ok) {
@@ -43,11 +45,24 @@ export function addStartRoutes(app: FastifyInstance, callerOf: CallerOf): void {
         {
           // The server generates the name.
           metadata: { namespace, generateName: `${name}-` },
-          spec: { workflowRef: { name }, ...(given.length > 0 && { inputs: Object.fromEntries(given) }) },
+          spec: {
+            ...(earlier && settingsOf(earlier, name)),
+            workflowRef: { name },
+            ...(given.length > 0 && { inputs: Object.fromEntries(given) }),
+          },
         },
         { fieldValidation: "Strict" },
       );
       return { name: created.metadata.name };
     },
   );
+}
+
+/** Returns what a new run copies, such as the scheduled time and the commit. Without them, the run would process other data. */
+function settingsOf({ metadata, spec }: WorkflowRun, workflow: string): WorkflowRunSpec {
+  if (spec.workflowRef?.name !== workflow) {
+    throw new StatusError(failure(422, "Invalid", `from: ${metadata.name} is not a run of Workflow ${workflow}`));
+  }
+  const { inputs: _inputs, caller: _caller, suspend: _suspend, shutdown: _shutdown, ...settings } = spec;
+  return settings;
 }

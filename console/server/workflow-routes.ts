@@ -1,16 +1,19 @@
 import type { FastifyInstance } from "fastify";
 import { workflows } from "#api/resources.ts";
 import type { Clock } from "#kube/ports.ts";
+import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
 import { buildGraph } from "#workflows/graph.ts";
 import { plainJobs } from "#workflows/plain/jobs.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { upcomingTimes } from "#workflows/upcoming.ts";
-import { WorkflowOutline } from "../schemas.ts";
+import { ScheduleRequest, WorkflowOutline, WorkflowPermissions } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
+import { mayCaller } from "./permissions.ts";
 
 const upcomingCount = 5;
 
-/** Adds the route for a Workflow's graph and schedule. The server computes both, so that the page does not need the compiler. */
+/** Adds the routes for a Workflow's graph and schedule. The server computes both, so that the page does not need the compiler. */
 export function addWorkflowRoutes(app: FastifyInstance, callerOf: CallerOf, clock: Clock): void {
   addRoute(
     app,
@@ -34,6 +37,51 @@ export function addWorkflowRoutes(app: FastifyInstance, callerOf: CallerOf, cloc
       });
       const upcoming = upcomingTimes(spec, clock.now(), upcomingCount).map((time) => new Date(time).toISOString());
       return { jobs, upcoming };
+    },
+  );
+
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/rights/:namespace/workflows/:name",
+      operationId: "getWorkflowPermissions",
+      summary: "Returns what the user may do with a Workflow",
+      responses: { 200: { description: "The permissions.", schema: WorkflowPermissions } },
+    },
+    async (request) => {
+      const { client } = await callerOf(request);
+      const workflow = { ...request.params, group: workflows.group, resource: workflows.plural };
+      return { change: await mayCaller(client, { ...workflow, verb: "patch" }) };
+    },
+  );
+
+  addRoute(
+    app,
+    {
+      method: "POST",
+      url: "/api/workflows/:namespace/:name/schedule",
+      operationId: "suspendSchedule",
+      summary: "Pauses or resumes an entry of a Workflow's schedule",
+      body: ScheduleRequest,
+      responses: { 204: { description: "The Workflow was updated." } },
+    },
+    async (request, reply) => {
+      const { client } = await callerOf(request);
+      const { index, generation, suspend } = request.body;
+      const { metadata, spec } = await client.of(workflows).get(request.params);
+      if (metadata.generation !== generation || plainTriggers(spec).schedule[index] === undefined) {
+        const message = `Workflow ${metadata.name} has changed. Check its schedule, and try again.`;
+        throw new StatusError(failure(409, "Conflict", message));
+      }
+      // kubectl reads an unquoted `on` as `true`.
+      const key = spec.on === undefined ? "true" : "on";
+      const patch = [
+        { op: "test", path: "/metadata/generation", value: generation },
+        { op: "add", path: `/spec/${key}/schedule/${index}/suspend`, value: suspend },
+      ];
+      await client.of(workflows).patch(request.params, patch, { type: "application/json-patch+json" });
+      return reply.code(204).send();
     },
   );
 }

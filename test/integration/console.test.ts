@@ -96,8 +96,8 @@ test("a run is followed from its start to its end, with its plan and its logs", 
     ]),
   );
   expect((await page.send("GET", "/api/plan/default/followed")).body).toEqual([
-    { id: "one", needs: [], steps: [{ name: "say", chart: "step" }] },
-    { id: "two", needs: ["one"], steps: [{ name: "say", chart: "step" }] },
+    { id: "one", needs: [], steps: [{ name: "say", chart: "step", script: expect.stringContaining("echo") }] },
+    { id: "two", needs: ["one"], steps: [{ name: "say", chart: "step", script: expect.stringContaining("echo") }] },
   ]);
   expect((await page.send("GET", "/api/yaml/workflowruns/default/followed")).body).toMatch(
     /^apiVersion: .*\nkind: WorkflowRun\n/,

@@ -44,3 +44,19 @@ export function useLogBox(box: RefObject<HTMLElement | null>): LogBox {
   }, []);
   return { height, columns };
 }
+
+/** Scrolls the page to a log with a linked line. Content that arrives later can push the log away, so this repeats until the user acts. */
+export function useScrollToLog(box: RefObject<HTMLElement | null>, linkedLine: number | undefined): void {
+  useLayoutEffect(() => {
+    if (linkedLine === undefined) return;
+    const observer = new ResizeObserver(() => box.current?.scrollIntoView({ block: "nearest" }));
+    const inputs = ["wheel", "pointerdown", "keydown"];
+    const stop = () => {
+      observer.disconnect();
+      for (const type of inputs) removeEventListener(type, stop, true);
+    };
+    observer.observe(document.body);
+    for (const type of inputs) addEventListener(type, stop, true);
+    return stop;
+  }, [linkedLine]);
+}

@@ -1,4 +1,5 @@
 /** The jobs of a WorkflowRun as a tree: a matrix contains its instances, and a job that calls a Workflow contains that Workflow's jobs. */
+
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
@@ -6,6 +7,8 @@ import type { KubeObject } from "#api/meta.ts";
 import type { PlannedJob } from "#console/protocol.ts";
 import { matrixValues } from "#sdk/workflows/failures.ts";
 import { type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
+import { parseDuration } from "#util/duration.ts";
+import { parseTime } from "#util/time.ts";
 import { lookOf } from "./phases.ts";
 import { type ShownStep, shownSteps, stepsOfRuns } from "./steps.ts";
 import { fillTitle, valueText } from "./titles.ts";
@@ -43,6 +46,10 @@ export interface JobNode {
   readonly latest: JobStatus;
   /** Undefined if the definition of the job is not known. */
   readonly needs: readonly string[] | undefined;
+  /** The names of the outputs that the job declares. */
+  readonly outputs: readonly string[];
+  /** When the job, its run or a calling run times out, in milliseconds since the epoch. Infinite without a timeout. */
+  readonly timesOutAt: number;
   readonly steps: readonly ShownStep[];
   /** The WorkflowRun that the job calls. */
   readonly called: WorkflowRun | undefined;
@@ -56,7 +63,7 @@ interface Scope {
   readonly owner: WorkflowRun;
   readonly family: RunFamily;
   readonly pins: Pins;
-  readonly caller?: Pick<JobNode, "path" | "label" | "attempts" | "isEarlier">;
+  readonly caller?: Pick<JobNode, "path" | "label" | "attempts" | "isEarlier" | "timesOutAt">;
 }
 
 export const jobTree = (run: WorkflowRun, family: RunFamily, pins: Pins = new Map()): JobNode[] =>
@@ -87,7 +94,12 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
   const { title, name } = namesOf(id, latest, planned?.title, fill);
   const attempts = [...(caller?.attempts ?? []), attempt];
   const label = caller === undefined ? name : `${caller.label} › ${name}`;
-  const position = { path, label, attempts, isEarlier: isPinned || caller?.isEarlier === true };
+  const timesOutAt = Math.min(
+    deadlineOf(status.startTime, planned?.timeout),
+    deadlineOf(owner.status?.startTime, owner.spec.timeout ?? planned?.workflowTimeout),
+    caller?.timesOutAt ?? never,
+  );
+  const position = { path, timesOutAt, label, attempts, isEarlier: isPinned || caller?.isEarlier === true };
 
   const called = usedBy(status, family.called, attempts.length);
   const instanceIds = Array.from({ length: latest.instances ?? 0 }, (_, index) => `${id}.${index}`);
@@ -109,11 +121,17 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
     latest,
     called,
     needs: planned?.needs,
+    outputs: planned?.outputs ?? [],
     steps:
       kind === "steps" ? steps.map((step) => (isEvaluated(step) ? step : { ...step, title: fill(step.title) })) : [],
     children: called === undefined ? failuresFirst(instances) : jobsIn({ ...scope, owner: called, caller: position }),
   };
 }
+
+const never = Number.POSITIVE_INFINITY;
+
+const deadlineOf = (startTime: string | undefined, timeout: string | undefined): number =>
+  (parseTime(startTime) ?? never) + (parseDuration(timeout) ?? never);
 
 function namesOf(
   id: string,
@@ -146,7 +164,7 @@ function earlierStatus(latest: JobStatus, attempt: number, called: WorkflowRun |
   return { ...outcome, attempt, ...(called && { workflowRunName: called.metadata.name }) };
 }
 
-const urgency = ["bad", "paused", "running", "ending", "waiting", "left", "good"];
+const urgency = ["bad", "paused", "running", "ending", "waiting", "left", "skipped", "good"];
 
 /** Sorts by the latest attempt, so that switching to an earlier attempt does not move the instance. */
 const failuresFirst = (instances: readonly JobNode[]) =>

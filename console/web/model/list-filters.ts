@@ -105,3 +105,7 @@ export const otherWaits = (runs: readonly WorkflowRun[]): ReadonlyMap<string | u
 /** Returns the UID of the run that called this run. */
 export const parentUid = ({ metadata }: WorkflowRun): string | undefined =>
   metadata.ownerReferences?.find(({ kind, controller }) => controller === true && kind === "WorkflowRun")?.uid;
+
+/** Returns the UIDs of the archived runs that one of these runs has retried. */
+export const retriedRuns = (runs: readonly WorkflowRun[]): ReadonlySet<string> =>
+  new Set(runs.flatMap(({ status }) => status?.restoredFrom?.uid ?? []));

@@ -4,7 +4,7 @@ import type { JobPhase, StepPhase, WorkflowRunPhase } from "#api/kinds/workflow-
 export type AnyPhase = WorkflowRunPhase | JobPhase | StepPhase | RunPhase;
 
 /** The appearance of a phase. Each has a distinct shape, because not everyone can distinguish colors. */
-export type Look = "waiting" | "running" | "paused" | "ending" | "good" | "bad" | "left";
+export type Look = "waiting" | "running" | "paused" | "ending" | "good" | "bad" | "left" | "skipped";
 
 const looks: Readonly<Record<string, Look>> = {
   Pending: "waiting",
@@ -31,7 +31,7 @@ const looks: Readonly<Record<string, Look>> = {
   Cancelled: "left",
   Stopped: "left",
   Terminated: "left",
-  Skipped: "left",
+  Skipped: "skipped",
   Released: "left",
 } satisfies Record<AnyPhase, Look> & Record<string, Look>;
 

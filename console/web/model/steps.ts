@@ -10,6 +10,7 @@ export interface ShownStep extends Omit<StepStatus, "steps"> {
   readonly path: string;
   readonly title: string;
   readonly chart: PlannedStep["chart"];
+  readonly script?: string | undefined;
   readonly answers?: PlannedStep["answers"];
 }
 
@@ -19,9 +20,16 @@ export function shownSteps(job: JobStatus | undefined, planned: PlannedJob | und
   const steps: readonly StepStatus[] =
     job?.steps ?? [...plans.keys()].map((name) => ({ name, phase: "Waiting" as const }));
   return steps.flatMap(({ steps: inner = [], ...step }) => {
-    const { chart = "step", answers, title = step.name } = plans.get(step.name) ?? {};
+    const { chart = "step", answers, script, title = step.name } = plans.get(step.name) ?? {};
     return [
-      { ...step, path: step.name, title: step.title ?? title, chart, ...(answers !== undefined && { answers }) },
+      {
+        ...step,
+        path: step.name,
+        title: step.title ?? title,
+        chart,
+        script,
+        ...(answers !== undefined && { answers }),
+      },
       ...inner.map((one) => ({
         ...one,
         ...(step.continued && one.phase === "Failed" && { continued: step.continued }),
@@ -46,7 +54,7 @@ export function stepsOfRuns(runs: readonly Run[], planned: PlannedJob | undefine
   const sorted = runs.toSorted((a, b) => startOf(a).localeCompare(startOf(b)));
   return sorted.map((run) => {
     const name = nameOf(run);
-    const { title = name, chart } = planned?.steps.find((step) => step.name === name) ?? {};
+    const { title = name, chart, script } = planned?.steps.find((step) => step.name === name) ?? {};
     // All Runs of an Action are labeled with the step that uses it, so they are numbered.
     const part =
       chart === "step-action" ? sorted.filter((other) => nameOf(other) === name).indexOf(run) + 1 : undefined;
@@ -56,6 +64,7 @@ export function stepsOfRuns(runs: readonly Run[], planned: PlannedJob | undefine
       path: part === undefined ? name : `${name}/${part}`,
       title: part === undefined ? title : `${title} (${part})`,
       chart: "step",
+      script,
       phase: endedAs[run.status?.phase ?? ""] ?? "Cancelled",
       runName: run.metadata.name,
     };

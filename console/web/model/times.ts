@@ -29,3 +29,18 @@ export function ago(time: string | undefined, now: number): string {
   const [first = ""] = span(Math.max(1000, now - at)).split(" ");
   return first;
 }
+
+const clock = { hour: "numeric", minute: "2-digit", second: "2-digit", timeZoneName: "short" } as const;
+const withoutDate = new Intl.DateTimeFormat(undefined, clock);
+const withDate = new Intl.DateTimeFormat(undefined, { ...clock, year: "numeric", month: "short", day: "numeric" });
+
+/** Formats a time with the name of the viewer's time zone. The date is omitted only if it is the date of `now`. */
+export function localTime(time: string | number, now?: number): string {
+  const date = new Date(time);
+  const isToday = now !== undefined && date.toDateString() === new Date(now).toDateString();
+  return (isToday ? withoutDate : withDate).format(date);
+}
+
+/** Returns the name that the viewer's time zone has at a time, such as `PDT` or `GMT+2`. */
+export const zoneAt = (time: string): string | undefined =>
+  withoutDate.formatToParts(new Date(time)).find(({ type }) => type === "timeZoneName")?.value;

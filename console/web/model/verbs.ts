@@ -10,7 +10,9 @@ export interface Verb {
   /** The text of the button. */
   readonly label: string;
   readonly action: WorkflowActionVerb;
-  readonly parameters?: Pick<WorkflowActionSpec, "stop" | "retry">;
+  readonly parameters?: Pick<WorkflowActionSpec, "resume" | "stop" | "retry">;
+  /** Whether the user can choose to keep the finished steps of the failed jobs. */
+  readonly offersFailedStep?: true;
   /** A description of the action's effect. */
   readonly meaning: string;
   /** Whether the action stops running work. */
@@ -22,7 +24,11 @@ const suspend: Verb = {
   action: "Suspend",
   meaning: "Running steps continue, but no new steps start until you resume the run.",
 };
-const resume: Verb = { label: "Resume", action: "Resume", meaning: "The run continues, and all waiting gates open." };
+const resume: Verb = {
+  label: "Resume",
+  action: "Resume",
+  meaning: "The run continues, and all waiting gates open with their default values.",
+};
 const stop: Verb = {
   label: "Stop",
   action: "Stop",
@@ -37,6 +43,7 @@ const terminate: Verb = {
 };
 const retry: Verb = {
   label: "Retry",
+  offersFailedStep: true,
   action: "Retry",
   meaning: "Jobs that failed, were cancelled or never ran get another attempt, as do the jobs that depend on them.",
 };
@@ -92,6 +99,14 @@ export const rejectVerb = (nodeFieldSelector: string): Verb => ({
   parameters: { stop: { nodeFieldSelector } },
   meaning: "The gate fails, and so does its job. Other jobs continue, unless they depend on this job.",
   ends: true,
+});
+
+export const resumeWithDefaultsVerb = (nodeFieldSelector: string): Verb => ({
+  label: "Resume with defaults",
+  action: "Resume",
+  parameters: { resume: { nodeFieldSelector } },
+  meaning:
+    "The gate opens with its default values, which this page cannot show. If a value has no default, the gate keeps waiting.",
 });
 
 /** Makes a Retry continue the Batches of its jobs, instead of replacing them. */

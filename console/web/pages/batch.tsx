@@ -60,7 +60,11 @@ export function BatchPage({ namespace, name }: { readonly namespace: string; rea
                 created <Ago time={metadata.creationTimestamp} />
               </span>
             </p>
-            <Why of={status} omitAdvice={/FailedIndexes/.test(status?.reason ?? "")} />
+            <Why
+              of={status}
+              subject={{ ...batch, kind: "Batch" }}
+              omitAdvice={/FailedIndexes/.test(status?.reason ?? "")}
+            />
             {Boolean(status?.failed) && <BatchErrors key={`${metadata.uid} ${status?.attempt}`} of={batch} />}
             <DetailTabs
               resource="batches"

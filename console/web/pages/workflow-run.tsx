@@ -8,11 +8,13 @@ import { failuresOf } from "#sdk/workflows/failures.ts";
 import { type LiveFamily, useFamily } from "../live/family.ts";
 import { usePermissions } from "../live/permissions.ts";
 import { useReports } from "../live/reports.ts";
+import { activityOf, movesOf } from "../model/activity.ts";
 import { jobsOf, layOutJobs } from "../model/job-graph.ts";
 import { flatten, type JobNode, jobTree, planKey } from "../model/job-tree.ts";
 import { runPath, withQuery } from "../model/paths.ts";
 import { linksOf, pinsIn } from "../model/run-links.ts";
 import { chosenStep, type ShownStep } from "../model/steps.ts";
+import { Activity } from "../parts/activity.tsx";
 import type { ChartProps } from "../parts/chart.tsx";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ArchiveError, ErrorMessage } from "../parts/error-message.tsx";
@@ -57,7 +59,7 @@ function RunDetails({
   step: stepPath,
 }: WorkflowRunPageProps & { readonly run: WorkflowRun }) {
   const { query, url, route } = useLocation();
-  const { act: mayAct } = usePermissions(namespace);
+  const may = usePermissions(namespace);
   const family = useFamily(run, query.attempt === undefined ? undefined : jobPath?.split("/").at(-1));
   const links = linksOf(run, name);
   const latest = useMemo(() => jobTree(run, family), [family]);
@@ -87,6 +89,7 @@ function RunDetails({
     (job ? [job, ...jobs] : jobs).map(({ status }) => status),
   );
 
+  const isWholeRun = job === undefined || jobPath === undefined;
   const hasGates = jobs.some(({ steps }) => steps.some(({ phase }) => phase === "Suspended"));
   const { reason, suspended, restoredFrom } = run.status ?? {};
   const isFailureListed = reason === "JobFailed" && (failures.length > 0 || !family.isLoaded);
@@ -112,7 +115,7 @@ function RunDetails({
         run={run}
         called={[...family.called.values()]}
         inputs={family.inputs}
-        mayAct={mayAct}
+        may={may}
         isExplained={isFailureListed || (hasGates && suspended !== true)}
         onAction={showLatestAttempt}
       />
@@ -130,7 +133,7 @@ function RunDetails({
           <a href={urlIn(restoredFrom.uid)}>the archived run</a>.
         </p>
       )}
-      <Gates jobs={jobs} mayAct={mayAct} />
+      <Gates jobs={jobs} mayAct={may.act} isLoading={!family.isLoaded} />
       <Failures failures={failures} jobs={jobs} reports={reports} itemErrors={itemErrors} links={links} />
       <div class="run-body">
         <JobList jobs={shown} selected={job} step={step} links={links} />
@@ -144,7 +147,7 @@ function RunDetails({
             itemErrors={itemErrors}
             isLoading={!family.isLoaded || family.stepRuns === undefined}
             links={links}
-            mayAct={mayAct}
+            may={may}
             onAction={showLatestAttempt}
           />
         ) : (
@@ -162,7 +165,9 @@ function RunDetails({
           </div>
         )}
       </div>
-      {(job === undefined || jobPath === undefined) && <Outputs of={run.status?.outputs} />}
+      {isWholeRun && <Activity title="Activity" entries={activityOf(run, jobs)} />}
+      {isWholeRun && <Outputs of={run.status?.outputs} />}
+      {!isWholeRun && <Activity title="Moves" entries={movesOf(job.status).reverse()} />}
       <Artifacts
         resource="workflowruns"
         namespace={namespace}

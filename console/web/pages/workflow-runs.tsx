@@ -14,6 +14,7 @@ import {
   hasInput,
   otherWaits,
   parentUid,
+  retriedRuns,
   type Wait,
   type WaitingGate,
   waitingGates,
@@ -31,13 +32,19 @@ import { TriggerFacts } from "../parts/trigger.tsx";
 export const workflowRunColumns = (
   gates: ReturnType<typeof waitingGates>,
   waits: ReturnType<typeof otherWaits>,
+  retried: ReadonlySet<string>,
 ): readonly Column<WorkflowRun>[] => [
   { title: "Phase", cell: ({ status }) => <Phase phase={runOutcome(status)} /> },
   {
     title: "Name",
     main: true,
     cell: (run) => (
-      <Name run={run} gates={gates.get(run.metadata.uid) ?? []} waits={waits.get(run.metadata.uid) ?? []} />
+      <Name
+        run={run}
+        isRetried={retried.has(run.metadata.uid)}
+        gates={gates.get(run.metadata.uid) ?? []}
+        waits={waits.get(run.metadata.uid) ?? []}
+      />
     ),
   },
   {
@@ -59,10 +66,11 @@ interface NameProps {
   readonly run: WorkflowRun;
   readonly gates: readonly WaitingGate[];
   readonly waits: readonly Wait[];
+  readonly isRetried: boolean;
 }
 
 /** Gates and other waits appear below the name, where they are also visible on a phone. */
-function Name({ run, gates, waits }: NameProps) {
+function Name({ run, gates, waits, isRetried }: NameProps) {
   const { namespace = "", name } = run.metadata;
   const title = run.status?.displayName;
   const [gate] = gates;
@@ -78,7 +86,8 @@ function Name({ run, gates, waits }: NameProps) {
         {title ?? name}
       </a>
       {title !== undefined && <small> {name}</small>}
-      {isFromArchive(run) && <small> archived</small>}
+      {(run.status?.attempt ?? 1) > 1 && <small> attempt {run.status?.attempt}</small>}
+      {isFromArchive(run) && <small> archived{isRetried && ", retried later"}</small>}
       {parent !== undefined && <small> called by {parent}</small>}
       {run.status?.trigger !== undefined && (
         <div>
@@ -137,7 +146,7 @@ export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
       resource="workflowruns"
       namespace={namespace}
       list={list}
-      columns={workflowRunColumns(gates, waits)}
+      columns={workflowRunColumns(gates, waits, retriedRuns(all))}
       phases={outcomes}
       phaseOf={({ status }) => runOutcome(status)}
       wordsOf={({ metadata, spec, status }) => [

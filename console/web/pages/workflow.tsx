@@ -1,19 +1,19 @@
 import { useMemo, useRef } from "preact/hooks";
+import { useLocation } from "preact-iso";
 import { archiveSelector } from "#api/archive-api.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowOutline } from "#console/protocol.ts";
-import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { pathTo } from "../browser/api.ts";
 import { useWorkflowRuns } from "../live/archive.ts";
 import { useFetched } from "../live/fetched.ts";
-import { newestFirst, otherWaits, waitingGates } from "../model/list-filters.ts";
-import { listPath, withQuery } from "../model/paths.ts";
+import { newestFirst, otherWaits, retriedRuns, waitingGates } from "../model/list-filters.ts";
+import { listPath, runPath, withQuery } from "../model/paths.ts";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ArchiveError, ErrorMessage } from "../parts/error-message.tsx";
 import { LastResult } from "../parts/last-result.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { plottedRuns, RunPlot } from "../parts/run-plot.tsx";
-import { Scheduled } from "../parts/scheduled.tsx";
+import { Schedule } from "../parts/schedule.tsx";
 import { StartForm } from "../parts/start-form.tsx";
 import { Table } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
@@ -29,14 +29,22 @@ const recentCount = 10;
 
 /** One Workflow, with its jobs, its recent runs, its schedule and a form that starts it. */
 export function WorkflowPage({ namespace, name }: WorkflowPageProps) {
+  const { from } = useLocation().query;
   return (
     <ObjectPage<Workflow> resource="workflows" namespace={namespace} name={name}>
-      {(workflow) => <WorkflowDetails key={workflow.metadata.uid} workflow={workflow} />}
+      {(workflow) =>
+        from ? (
+          <RunAgain workflow={workflow} from={from} />
+        ) : (
+          <WorkflowDetails key={workflow.metadata.uid} workflow={workflow} />
+        )
+      }
     </ObjectPage>
   );
 }
 
-function WorkflowDetails({ workflow: { metadata, spec, status } }: { readonly workflow: Workflow }) {
+function WorkflowDetails({ workflow }: { readonly workflow: Workflow }) {
+  const { metadata, spec, status } = workflow;
   const { namespace = "", name, resourceVersion } = metadata;
   // The status changes at each scheduled time, so the version also keeps the next times current.
   const path = `${pathTo("workflows", namespace, name)}?version=${resourceVersion}`;
@@ -68,13 +76,8 @@ function WorkflowDetails({ workflow: { metadata, spec, status } }: { readonly wo
         <RecentRuns namespace={namespace} name={name} />
         <div>
           <h2>Start a run</h2>
-          <StartForm
-            namespace={namespace}
-            name={name}
-            inputs={plainTriggers(spec).inputs}
-            overrides={Object.keys(spec.github?.overrides ?? {})}
-          />
-          {status?.schedule !== undefined && <Schedule text={status.schedule} times={outline.current?.upcoming} />}
+          <StartForm workflow={workflow} />
+          {status?.schedule !== undefined && <Schedule workflow={workflow} upcoming={outline.current?.upcoming} />}
         </div>
       </div>
       {isLarge && graph}
@@ -113,7 +116,7 @@ function RecentRuns({ namespace, name }: WorkflowPageProps) {
       {synced && <RunPlot runs={runs} />}
       {error === undefined ? (
         <Table
-          columns={workflowRunColumns(gates, waits).filter(({ title }) => title !== "Workflow")}
+          columns={workflowRunColumns(gates, waits, retriedRuns(all)).filter(({ title }) => title !== "Workflow")}
           rows={synced ? runs.slice(0, recentCount) : []}
           isComplete={synced}
           empty={synced ? "This Workflow has no runs." : "Loading…"}
@@ -125,19 +128,20 @@ function RecentRuns({ namespace, name }: WorkflowPageProps) {
   );
 }
 
-function Schedule({ text, times }: { readonly text: string; readonly times: readonly string[] | undefined }) {
+/** The form that starts a Workflow, filled in with the inputs of an earlier run. */
+function RunAgain({ workflow, from }: { readonly workflow: Workflow; readonly from: string }) {
+  const { namespace = "", name } = workflow.metadata;
+  const path = pathTo("inputs", namespace, from);
+  const { value: values, error } = useFetched<Record<string, unknown>>([path]).get(path) ?? {};
   return (
-    <section class="schedule" aria-label="Schedule">
-      <h2>Next scheduled runs</h2>
-      <code>{text}</code>
-      {times?.length === 0 && <p class="dim">No runs are scheduled.</p>}
-      <ol>
-        {times?.map((time) => (
-          <li key={time}>
-            <Scheduled time={time} />
-          </li>
-        ))}
-      </ol>
-    </section>
+    <div class="run-again">
+      <h1>Run {name} again</h1>
+      <p>
+        This form starts a new run with the inputs and settings of{" "}
+        <a href={runPath(namespace, from)}>the earlier run</a>. All jobs run.
+      </p>
+      {error !== undefined && <p class="notice bad">Could not load the inputs: {error}</p>}
+      {values !== undefined && <StartForm key={from} workflow={workflow} earlier={{ from, values }} />}
+    </div>
   );
 }

@@ -2,9 +2,8 @@ import type { Workflow } from "#api/kinds/workflow.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { LastResult } from "../parts/last-result.tsx";
 import { nameColumn, ObjectList } from "../parts/object-list.tsx";
-import { Scheduled } from "../parts/scheduled.tsx";
 import type { Column } from "../parts/table.tsx";
-import { Ago } from "../parts/time.tsx";
+import { Ago, At } from "../parts/time.tsx";
 
 const ownInputs = (spec: Workflow["spec"]): string[] =>
   Object.keys(plainTriggers(spec).inputs).filter((name) => !Object.hasOwn(spec.github?.overrides ?? {}, name));
@@ -14,7 +13,7 @@ const columns: readonly Column<Workflow>[] = [
   { title: "Jobs", wide: true, cell: ({ spec }) => Object.keys(spec.jobs).length },
   { title: "Inputs", wide: true, cell: ({ spec }) => ownInputs(spec).join(", ") },
   { title: "Schedule", wide: true, cell: ({ status }) => status?.schedule },
-  { title: "Next run", cell: ({ status }) => status?.nextScheduleTime && <Scheduled time={status.nextScheduleTime} /> },
+  { title: "Next run", cell: ({ status }) => <At time={status?.nextScheduleTime} withDate /> },
   {
     title: "Last result",
     cell: ({ metadata, status }) => status && <LastResult metadata={metadata} status={status} />,

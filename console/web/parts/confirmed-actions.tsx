@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { errorMessage } from "#util/error-message.ts";
+import type { Fetched } from "../live/fetched.ts";
 
 /** Something that the user can do after a confirmation. */
 export interface ConfirmedAction {
@@ -11,8 +12,12 @@ export interface ConfirmedAction {
   /** Whether the action stops running work. */
   readonly ends?: true;
   readonly asksForReason?: boolean;
+  /** Further fields of the dialog's form. */
+  readonly fields?: ComponentChildren;
+  /** Predicts the effect for the form's current values. The user cannot confirm while it is loading. */
+  readonly preview?: (form: FormData) => Promise<string>;
   /** Sends the request. It may return a message about the result. */
-  readonly perform: (reason: string) => Promise<unknown>;
+  readonly perform: (reason: string, form: FormData) => Promise<unknown>;
 }
 
 interface Props {
@@ -61,11 +66,19 @@ interface ConfirmProps {
 }
 
 function Confirm({ action, subject, onClose }: ConfirmProps) {
-  const { label, meaning, ends, asksForReason, perform } = action;
+  const { label, meaning, ends, asksForReason, fields, preview, perform } = action;
   const dialog = useRef<HTMLDialogElement>(null);
   const result = useRef<string>(undefined);
   const [message, setMessage] = useState("");
   const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
+  const [values, setValues] = useState(() => new FormData());
+  const effect = usePreview(preview, values);
+  const error = state.error ?? effect?.error;
+  const change = ({ currentTarget }: { readonly currentTarget: HTMLFormElement }) => {
+    if (preview === undefined) return;
+    setValues(new FormData(currentTarget));
+    setState(({ busy }) => ({ busy }));
+  };
   useEffect(() => dialog.current?.showModal(), []);
   // Closing the dialog, instead of removing it, returns the focus to the button that opened it.
   const close = () => dialog.current?.close();
@@ -73,7 +86,7 @@ function Confirm({ action, subject, onClose }: ConfirmProps) {
     event.preventDefault();
     setState({ busy: true });
     try {
-      const outcome = await perform(message);
+      const outcome = await perform(message, new FormData(event.currentTarget as HTMLFormElement));
       result.current = (typeof outcome === "string" && outcome) || `${label} succeeded`;
       close();
     } catch (error) {
@@ -82,7 +95,7 @@ function Confirm({ action, subject, onClose }: ConfirmProps) {
   };
   return (
     <dialog ref={dialog} onClose={() => onClose(result.current)} aria-label={`${label} ${subject}`}>
-      <form class="fields" onSubmit={submit}>
+      <form class="fields" onSubmit={submit} onChange={change}>
         <h2>
           {label} <small>{subject}</small>
         </h2>
@@ -93,20 +106,43 @@ function Confirm({ action, subject, onClose }: ConfirmProps) {
             <input value={message} maxLength={1024} onInput={({ currentTarget }) => setMessage(currentTarget.value)} />
           </label>
         )}
-        {state.error !== undefined && (
+        {fields}
+        {preview !== undefined && error === undefined && (
+          <p class="notice" aria-live="polite">
+            {effect?.value ?? "Checking what will run…"}
+          </p>
+        )}
+        {error !== undefined && (
           <p class="notice bad" role="alert">
-            {state.error}
+            {error}
           </p>
         )}
         <div class="buttons">
           <button type="button" onClick={close}>
             {label.startsWith("Cancel") ? "Keep running" : "Cancel"}
           </button>
-          <button type="submit" class={ends ? "primary danger" : "primary"} disabled={state.busy}>
+          <button
+            type="submit"
+            class={ends ? "primary danger" : "primary"}
+            disabled={state.busy || effect === undefined}
+          >
             {state.busy ? "Waiting for the result…" : label}
           </button>
         </div>
       </form>
     </dialog>
   );
+}
+
+/** Returns undefined until the preview for exactly these values has arrived. */
+function usePreview(preview: ConfirmedAction["preview"], values: FormData): Fetched<string> | undefined {
+  const [results, setResults] = useState<ReadonlyMap<FormData, Fetched<string>>>(new Map());
+  useEffect(() => {
+    const done = (result: Fetched<string>) => setResults((before) => new Map(before).set(values, result));
+    preview?.(values).then(
+      (value) => done({ value }),
+      (error: unknown) => done({ error: errorMessage(error) }),
+    );
+  }, [values]);
+  return preview === undefined ? {} : results.get(values);
 }

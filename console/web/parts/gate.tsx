@@ -1,9 +1,10 @@
 import { useId, useState } from "preact/hooks";
 import { errorMessage } from "#util/error-message.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import type { JobNode } from "../model/job-tree.ts";
 import type { ShownStep } from "../model/steps.ts";
-import { rejectVerb } from "../model/verbs.ts";
+import { rejectVerb, resumeWithDefaultsVerb } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { Field } from "./field.tsx";
 import { At } from "./time.tsx";
@@ -12,11 +13,11 @@ import { At } from "./time.tsx";
 const maxUnfolded = 4;
 
 /** The gates that are waiting anywhere in a run, including those in called Workflows. */
-export function Gates({ jobs, mayAct }: { readonly jobs: readonly JobNode[]; readonly mayAct: boolean }) {
+export function Gates({ jobs, ...shared }: Omit<Props, "job" | "step"> & { readonly jobs: readonly JobNode[] }) {
   const gates = jobs.flatMap((job) =>
     job.steps
       .filter(({ phase }) => phase === "Suspended")
-      .map((step) => <Gate key={`${job.path} ${job.attempts} ${step.path}`} job={job} step={step} mayAct={mayAct} />),
+      .map((step) => <Gate key={`${job.path} ${job.attempts} ${step.path}`} job={job} step={step} {...shared} />),
   );
   if (gates.length === 0) return null;
   return (
@@ -36,12 +37,17 @@ interface Props {
   readonly job: JobNode;
   readonly step: ShownStep;
   readonly mayAct: boolean;
+  /** Whether the definitions of the jobs may still be on their way. */
+  readonly isLoading: boolean;
 }
 
-function Gate({ job, step, mayAct }: Props) {
+function Gate({ job, step, mayAct, isLoading }: Props) {
   const { namespace = "", name } = job.owner.metadata;
   const { answers = {} } = step;
   const nodeFieldSelector = `name=${job.id}/${step.name}`;
+  // Only the definition of the gate lists its values.
+  const isDefined = step.chart === "step-gate";
+  const isUnavailable = !isDefined && !isLoading;
   const formId = useId();
   const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
   const open = async (event: SubmitEvent) => {
@@ -63,10 +69,13 @@ function Gate({ job, step, mayAct }: Props) {
         <h2>{step.message ?? `${step.title} is waiting`}</h2>
         <small>{where}</small>
       </div>
-      {step.gate?.deadline !== undefined && (
+      {isDefined ? (
+        <Deadline job={job} step={step} />
+      ) : (
         <p class="dim">
-          This gate {step.gate.restricted ? "fails" : "opens automatically"} at <At time={step.gate.deadline} />,{" "}
-          {step.gate.restricted ? "unless an approver resumes it" : "using the default values"}.
+          {isLoading
+            ? "Loading the gate's values…"
+            : "Could not read the gate's definition, so its values cannot be shown."}
         </p>
       )}
       <form id={formId} class="fields" onSubmit={open}>
@@ -88,8 +97,15 @@ function Gate({ job, step, mayAct }: Props) {
       )}
       {mayAct ? (
         <div class="buttons">
-          <Actions run={job.owner} verbs={[rejectVerb(nodeFieldSelector)]} subject={where} />
-          <button type="submit" form={formId} class="primary" disabled={state.busy}>
+          <Actions
+            run={job.owner}
+            verbs={[
+              rejectVerb(nodeFieldSelector),
+              ...(isUnavailable ? [resumeWithDefaultsVerb(nodeFieldSelector)] : []),
+            ]}
+            subject={where}
+          />
+          <button type="submit" form={formId} class="primary" disabled={state.busy || !isDefined}>
             {state.busy ? "Waiting for the result…" : "Resume"}
           </button>
         </div>
@@ -99,5 +115,33 @@ function Gate({ job, step, mayAct }: Props) {
         </p>
       )}
     </section>
+  );
+}
+
+/** Explains what happens if nobody resumes a gate. */
+function Deadline({ job: { timesOutAt }, step: { gate, answers = {} } }: Pick<Props, "job" | "step">) {
+  const { deadline, restricted } = gate ?? {};
+  if (timesOutAt < (parseTime(deadline) ?? Number.POSITIVE_INFINITY)) {
+    return (
+      <p>
+        The job or the run times out on <At time={timestamp(timesOutAt)} withDate />. Resume this gate before then.
+      </p>
+    );
+  }
+  if (deadline === undefined) return null;
+  const time = <At time={deadline} withDate />;
+  const values = Object.values(answers);
+  if (restricted || values.some((value) => value.default === undefined)) {
+    return (
+      <p>
+        This gate fails on {time}, unless {restricted ? "an approver" : "someone"} resumes it.
+      </p>
+    );
+  }
+  return (
+    <p>
+      This gate opens automatically on {time}
+      {values.length > 0 && ", using the default values"}.
+    </p>
   );
 }

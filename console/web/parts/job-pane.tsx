@@ -1,9 +1,13 @@
+import { useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
+import { isFromArchive } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isUnconfirmed } from "#api/workflow-phases.ts";
 import { stepMessage } from "#api/workflow-summary.ts";
+import type { Permissions } from "#console/protocol.ts";
 import { matrixValues } from "#sdk/workflows/failures.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
+import { useStepRun } from "../live/step-run.ts";
 import type { JobNode } from "../model/job-tree.ts";
 import { objectPath, runPath } from "../model/paths.ts";
 import { numberIn, type RunLinks } from "../model/run-links.ts";
@@ -15,7 +19,7 @@ import { LogView } from "./log-view.tsx";
 import { Markdown } from "./markdown.tsx";
 import { Phase, PhaseSign } from "./phase.tsx";
 import { Duration } from "./time.tsx";
-import { StepUsage } from "./usage.tsx";
+import { Usage } from "./usage.tsx";
 import { Outputs } from "./values.tsx";
 
 interface Props {
@@ -27,15 +31,19 @@ interface Props {
   /** Whether the steps or the called run may still be on their way. */
   readonly isLoading: boolean;
   readonly links: RunLinks;
-  readonly mayAct: boolean;
+  readonly may: Permissions;
   readonly onAction: () => void;
 }
 
 /** One job: the log of one of its steps, the instances of its matrix, or the jobs of the Workflow that it calls. */
-export function JobPane({ run, job, step, summary, itemErrors, isLoading, links, mayAct, onAction }: Props) {
+export function JobPane({ run, job, step, summary, itemErrors, isLoading, links, may, onAction }: Props) {
   const { namespace = "" } = run.metadata;
-  const { workflowRunName, batchName, outputs } = job.status;
+  const { workflowRunName, batchName, outputs, cannotMove } = job.status;
   const rerun = rerunVerb(run, job);
+  const stepRun = useStepRun(namespace, step?.runName, isFromArchive(run));
+  // The plan does not include the steps of Actions.
+  const script = step?.path === step?.name ? step?.script : stepRun?.spec.source?.inline;
+  const [showsScript, setShowsScript] = useState(false);
   const errors = itemErrors(job.status);
   return (
     <section class="job-pane" aria-label={`Job ${job.path}`}>
@@ -46,14 +54,27 @@ export function JobPane({ run, job, step, summary, itemErrors, isLoading, links,
         </h2>
         <Phase phase={(step ?? job.status).phase} />
         {step?.exitCode !== undefined && step.exitCode !== 0 && <span class="dim">exit code {step.exitCode}</span>}
-        {step?.runName !== undefined && <StepUsage key={step.runName} namespace={namespace} name={step.runName} />}
+        <Usage of={stepRun} />
+        {step?.gate?.approvedBy !== undefined && <span>approved by {step.gate.approvedBy}</span>}
+        {step?.gate?.rejectedBy !== undefined && <span>rejected by {step.gate.rejectedBy}</span>}
         {(step ?? job.status).continued && <span class="dim">tolerated by continue-on-error</span>}
         {step?.runName !== undefined && <a href={objectPath("runs", namespace, step.runName)}>view Run</a>}
+        {script !== undefined && (
+          <button type="button" aria-expanded={showsScript} onClick={() => setShowsScript(!showsScript)}>
+            {showsScript ? "Hide script" : "Show script"}
+          </button>
+        )}
         {workflowRunName !== undefined && <a href={runPath(namespace, workflowRunName)}>{workflowRunName}</a>}
         {batchName !== undefined && <a href={objectPath("batches", namespace, batchName)}>view Batch</a>}
         {job.kind !== "matrix" && <JobAttempts job={job} step={step} links={links} />}
-        {mayAct && <Actions run={run} verbs={rerun ? [rerun] : []} subject={job.label} onDone={onAction} />}
+        {may.act && <Actions run={run} verbs={rerun ? [rerun] : []} subject={job.label} onDone={onAction} />}
       </header>
+      {cannotMove !== undefined && <p class="notice">This job cannot leave its Pod: {cannotMove}</p>}
+      {showsScript && script !== undefined && (
+        <section class="card script" aria-label="Script">
+          <pre>{script}</pre>
+        </section>
+      )}
       {job.children.length > 0 && <InnerJobs job={job} links={links} />}
       {step !== undefined && <StepLog job={job} step={step} links={links} />}
       {errors && batchName && (

@@ -2,6 +2,7 @@ import { download } from "../browser/download.ts";
 import { showsTimestamps, wrapsLines } from "../browser/preferences.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
 import type { ShownLine } from "../model/log-document.ts";
+import { zoneAt } from "../model/times.ts";
 
 interface Props {
   readonly lines: readonly ShownLine[];
@@ -33,6 +34,7 @@ export function LogToolbar({ lines, fileName, search, status, onSearch, onStep }
       <span class="dim" role="status">
         {status}
       </span>
+      {showsTimestamps.value && lines[0] && <span class="dim">Times in {zoneAt(lines[0].time)}</span>}
       <div role="toolbar" aria-label="Log options" {...useRovingFocus<HTMLDivElement>()}>
         {Object.entries({ Timestamps: showsTimestamps, Wrap: wrapsLines }).map(([label, setting]) => (
           <button

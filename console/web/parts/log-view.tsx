@@ -1,7 +1,7 @@
 import { Fragment } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { LogTopic } from "#console/protocol.ts";
-import { rulerLength, useLogBox } from "../browser/log-box.ts";
+import { rulerLength, useLogBox, useScrollToLog } from "../browser/log-box.ts";
 import { showsTimestamps, wrapsLines } from "../browser/preferences.ts";
 import { outage } from "../live/connection.ts";
 import { type Log, useLog } from "../live/log.ts";
@@ -76,7 +76,7 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
   useLayoutEffect(() => {
     if (followsEnd.current) box.current?.scrollTo({ top: box.current.scrollHeight });
   }, [lines, height]);
-  useLayoutEffect(() => {
+  const scrollToCursor = () => {
     if (cursor === undefined || box.current === null) return;
     const index = indexOfLine(cursor.number);
     const { scrollTop: from, clientHeight } = box.current;
@@ -85,13 +85,16 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
     const top = topOf(index) - contextRows * rowHeight;
     topLine.current = lines[indexAt(top)]?.number ?? 1;
     box.current.scrollTo({ top });
-  }, [cursor]);
+  };
+  useLayoutEffect(scrollToCursor, [cursor]);
+  // The log shrinks when content above it arrives, which would hide its last lines.
+  useLayoutEffect(() => {
+    if (!wasTouched.current) scrollToCursor();
+  }, [height, wrapAt]);
 
   const linked = line !== undefined && content.lines.length >= line ? line : undefined;
-  useLayoutEffect(() => {
-    reveal(linked);
-    if (linked !== undefined) box.current?.scrollIntoView({ block: "nearest" });
-  }, [linked]);
+  useLayoutEffect(() => reveal(linked), [linked]);
+  useScrollToLog(box, linked);
   const firstError = firstErrorOf(log, failed);
   useLayoutEffect(() => {
     if (line === undefined && !wasTouched.current) reveal(firstError);

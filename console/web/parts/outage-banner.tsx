@@ -1,4 +1,5 @@
 import { outage } from "../live/connection.ts";
+import { localTime } from "../model/times.ts";
 
 /** Warns that the page receives no updates. */
 export function OutageBanner() {
@@ -7,7 +8,7 @@ export function OutageBanner() {
   return (
     <p class="notice away" role="status">
       <strong>{of === "cluster" ? "The cluster is not responding." : "The connection to the console was lost."}</strong>{" "}
-      This page shows the state at {new Date(since).toLocaleTimeString()}. Reconnecting…
+      This page shows the state at {localTime(since)}. Reconnecting…
     </p>
   );
 }

@@ -40,6 +40,7 @@ const shapes = {
       fill-rule="evenodd"
     />
   ),
+  skipped: <path d="m3 3.5 4.5 4.5L3 12.5m5.5-9L13 8l-4.5 4.5" fill="none" stroke="currentColor" stroke-width="1.8" />,
 } as const;
 
 /** The icon of a phase. Its name is available to screen readers and on hover. */
@@ -61,7 +62,7 @@ export function PhaseSign({ phase, silent = false }: { readonly phase: string; r
 export function Phase({ phase }: { readonly phase: string }) {
   const look = lookOf(phase);
   const isFinal =
-    (look === "good" && !["Ready", "Deployed", "Serving"].includes(phase)) || look === "bad" || look === "left";
+    (look === "good" && !["Ready", "Deployed", "Serving"].includes(phase)) || ["bad", "left", "skipped"].includes(look);
   if (outage.value !== undefined && !isFinal) {
     return (
       <span class="phase waiting">

@@ -1,7 +1,9 @@
-import { isFromArchive } from "#api/archive-api.ts";
+import { isFromArchive, lookupName } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
 import { jobCountsOf } from "#api/workflow-summary.ts";
+import type { Permissions } from "#console/protocol.ts";
 import { lackOf } from "#sdk/workflows/tree-model.ts";
 import { listPath, objectPath, runPath, withQuery } from "../model/paths.ts";
 import { runOutcome } from "../model/phases.ts";
@@ -10,7 +12,7 @@ import { parentOf, verbsFor } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { Phase } from "./phase.tsx";
 import { Ago, Duration } from "./time.tsx";
-import { TriggerFacts } from "./trigger.tsx";
+import { StartedBy, TriggerFacts } from "./trigger.tsx";
 import { Why } from "./why.tsx";
 
 interface Props {
@@ -18,23 +20,24 @@ interface Props {
   /** The runs of the Workflows that the run calls. */
   readonly called: readonly WorkflowRun[];
   readonly inputs: Readonly<Record<string, unknown>>;
-  readonly mayAct: boolean;
+  readonly may: Permissions;
   /** Whether the page explains the run's state with a list of failures or gates. */
   readonly isExplained: boolean;
   readonly onAction: () => void;
 }
 
 /** The name, state and inputs of a WorkflowRun, and the actions that apply to the whole run. */
-export function RunHead({ run, called, inputs, mayAct, isExplained, onAction }: Props) {
+export function RunHead({ run, called, inputs, may, isExplained, onAction }: Props) {
   const { metadata, spec, status } = run;
   const { namespace = "", name } = metadata;
   const lack = [run, ...called].map(lackOf).find(Boolean);
   const actor = metadata.annotations?.[annotations.actor];
-  const submitter = metadata.annotations?.[annotations.submitter];
   const trigger = status?.trigger;
   const isOverride = ([input]: Input) => (trigger ?? spec.github) !== undefined && input.startsWith("github_");
   const parent = parentOf(run);
   const phase = runOutcome(status);
+  const subject = { ...run, kind: "WorkflowRun" };
+  const workflow = parent === undefined && hasEnded(status?.phase) ? spec.workflowRef?.name : undefined;
   return (
     <header class="head run-head">
       <div>
@@ -58,6 +61,7 @@ export function RunHead({ run, called, inputs, mayAct, isExplained, onAction }: 
           )}
           <span>
             started <Ago time={status?.startTime ?? metadata.creationTimestamp} />
+            <StartedBy run={run} />
           </span>
           {isFromArchive(run) ? (
             <span>archived</span>
@@ -71,18 +75,25 @@ export function RunHead({ run, called, inputs, mayAct, isExplained, onAction }: 
             <span>
               <TriggerFacts trigger={trigger} />
             </span>
-            {submitter !== undefined && <span>submitted by {submitter}</span>}
           </p>
         )}
         <Inputs title="Inputs" inputs={Object.entries(inputs).filter((input) => !isOverride(input))} />
         <Inputs title="GitHub context" inputs={Object.entries(inputs).filter(isOverride)} isFolded />
       </div>
-      {mayAct && <Actions run={run} verbs={verbsFor(run)} onDone={onAction} />}
-      {!isExplained && <Why of={{ ...status, phase }} />}
+      <Actions run={run} verbs={may.act ? verbsFor(run) : []} onDone={onAction}>
+        {may.start && workflow !== undefined && (
+          <a href={withQuery(objectPath("workflows", namespace, workflow), { from: lookupName(run) })}>
+            Edit inputs and run again
+          </a>
+        )}
+      </Actions>
+      {!isExplained && (
+        <Why of={{ ...status, phase }} subject={subject} omitAdvice={parent !== undefined && hasEnded(status?.phase)} />
+      )}
       {parent !== undefined && status?.phase === "Failed" && (
         <p class="notice">This run is a job of another run. To run it again, retry {parent}.</p>
       )}
-      {lack !== undefined && <Why of={lack} />}
+      {lack !== undefined && <Why of={lack} subject={subject} />}
     </header>
   );
 }

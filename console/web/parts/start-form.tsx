@@ -3,6 +3,7 @@ import { useLocation } from "preact-iso";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { Permissions, StartRequest } from "#console/protocol.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { truthWords } from "#workflows/yaml-words.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { useFetched } from "../live/fetched.ts";
@@ -12,15 +13,18 @@ import { Field } from "./field.tsx";
 type Inputs = NonNullable<Workflow["spec"]["inputs"]>;
 
 interface Props {
-  readonly namespace: string;
-  readonly name: string;
-  readonly inputs: Inputs;
-  /** The inputs that override the contexts of a GitHub workflow. Most runs need none of them. */
-  readonly overrides: readonly string[];
+  readonly workflow: Workflow;
+  /** The run to repeat, and the values of its inputs. */
+  readonly earlier?: { readonly from: string; readonly values: Readonly<Record<string, unknown>> };
 }
 
 /** A form that starts a Workflow with exactly the values that it shows. */
-export function StartForm({ namespace, name, inputs, overrides }: Props) {
+export function StartForm({ workflow, earlier }: Props) {
+  const { namespace = "", name } = workflow.metadata;
+  const { inputs } = plainTriggers(workflow.spec);
+  // These inputs override the contexts of a GitHub workflow. Most runs need none of them.
+  const overrides = Object.keys(workflow.spec.github?.overrides ?? {});
+  const values = new Map(Object.entries(earlier?.values ?? {}));
   const { route } = useLocation();
   const permissionsPath = pathTo("rights", namespace);
   const permissions = useFetched<Permissions>([permissionsPath]).get(permissionsPath);
@@ -36,7 +40,7 @@ export function StartForm({ namespace, name, inputs, overrides }: Props) {
     const sent = texts.filter(([input, text]) =>
       overrides.includes(input) ? text !== presetOf(inputs[input]) : text !== "" || presetOf(inputs[input]) !== "",
     );
-    const request: StartRequest = { inputs: Object.fromEntries(sent) };
+    const request: StartRequest = { inputs: Object.fromEntries(sent), ...(earlier && { from: earlier.from }) };
     setState({ busy: true });
     try {
       const started = await ask<{ name: string }>("POST", pathTo("start", namespace, name), request);
@@ -52,12 +56,14 @@ export function StartForm({ namespace, name, inputs, overrides }: Props) {
   const fields = (areOverrides: boolean) =>
     Object.entries(inputs)
       .filter(([input]) => overrides.includes(input) === areOverrides)
-      .map(([input, spec]) => <Input key={input} name={input} spec={spec} />);
+      .map(([input, spec]) => (
+        <Input key={input} name={input} spec={spec} text={String(values.get(input) ?? presetOf(spec))} />
+      ));
   return (
     <form class="card fields start" onSubmit={submit} aria-label={`Start ${name}`}>
       {fields(false)}
       {overrides.length > 0 && (
-        <details>
+        <details open={overrides.some((input) => values.has(input))}>
           <summary>Override the GitHub context ({overrides.length})</summary>
           <div class="fields">{fields(true)}</div>
         </details>
@@ -78,12 +84,11 @@ export function StartForm({ namespace, name, inputs, overrides }: Props) {
 
 const presetOf = (spec: Inputs[string] | undefined) => String(spec?.default ?? "");
 
-function Input({ name, spec }: { readonly name: string; readonly spec: Inputs[string] }) {
+function Input({ name, spec, text }: { readonly name: string; readonly text: string; readonly spec: Inputs[string] }) {
   const { type = "string", description, options, required = false } = spec;
-  const text = presetOf(spec);
   if (type !== "boolean") {
     // A choice cannot be empty, and a number can be empty only if it has no default to fall back on.
-    const needsValue = required || type === "choice" || (type === "number" && text !== "");
+    const needsValue = required || type === "choice" || (type === "number" && presetOf(spec) !== "");
     return (
       <Field
         name={name}

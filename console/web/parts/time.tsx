@@ -1,13 +1,13 @@
 import { ticking } from "../browser/clock.ts";
 import { outage } from "../live/connection.ts";
-import { ago, lasted } from "../model/times.ts";
+import { ago, lasted, localTime } from "../model/times.ts";
 
 interface MomentProps {
   readonly time: string | undefined;
 }
 
 const inBothZones = (time: string) =>
-  `${new Date(time).toLocaleString()}\n${new Date(time).toISOString().replace("T", " ").slice(0, 19)} UTC`;
+  `${localTime(time)}\n${new Date(time).toISOString().replace("T", " ").slice(0, 19)} UTC`;
 
 /** Shows how long ago a time was. Hovering shows it in the local time zone and in UTC. */
 export function Ago({ time }: MomentProps) {
@@ -19,12 +19,12 @@ export function Ago({ time }: MomentProps) {
   );
 }
 
-/** Shows a time in the local time zone. */
-export function At({ time }: MomentProps) {
+/** Shows a time in the local time zone. A time on another day always has its date. */
+export function At({ time, withDate }: MomentProps & { readonly withDate?: boolean }) {
   if (time === undefined) return null;
   return (
     <time dateTime={time} title={inBothZones(time)}>
-      {new Date(time).toLocaleTimeString()}
+      {localTime(time, withDate ? undefined : ticking.value)}
     </time>
   );
 }

@@ -1,4 +1,6 @@
-import type { Trigger } from "#api/kinds/workflow-run.ts";
+import type { Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { annotations, labels } from "#api/labels.ts";
+import { At } from "./time.tsx";
 
 /** The number, event, commit and actor of a run of a GitHub workflow. */
 export function TriggerFacts({ trigger: { runNumber, event, ref, commit, actor } }: { readonly trigger: Trigger }) {
@@ -12,4 +14,24 @@ export function TriggerFacts({ trigger: { runNumber, event, ref, commit, actor }
       {actor !== undefined && ` by ${actor}`}
     </>
   );
+}
+
+/** Who or what started a run. Anyone can set the labels, so the submitter that admission recorded always appears too. */
+export function StartedBy({ run: { metadata, spec } }: { readonly run: WorkflowRun }) {
+  const submitter = metadata.annotations?.[annotations.submitter];
+  const origin = originOf(metadata.labels);
+  const starter = origin && submitter ? `${origin} (${submitter})` : (origin ?? submitter);
+  return (
+    <>
+      {starter !== undefined && ` by ${starter}`}
+      {spec.scheduledTime !== undefined && ", scheduled for "}
+      <At time={spec.scheduledTime} withDate />
+    </>
+  );
+}
+
+function originOf(own: Readonly<Record<string, string>> = {}): string | undefined {
+  if (own[labels.trigger] === "webhook") return "a webhook";
+  if (own[labels.backfill] !== undefined) return "a backfill";
+  return own[labels.schedule] === undefined ? undefined : "a schedule";
 }

@@ -18,6 +18,7 @@ test("runs that have left the cluster keep their links, and appear in searches a
   await leaveCluster(cluster, "nightly");
   await shows("archived");
   await shows("style is fine");
+  await page.getByText("peak memory").waitFor();
   await visit("workflowruns/nightly/deploy/push?attempt=1");
   await page.getByRole("log").getByText("pushing to production").waitFor();
   await visit(`runs/${status?.jobs?.build?.steps?.[0]?.runName}`);
@@ -34,6 +35,7 @@ test("runs that have left the cluster keep their links, and appear in searches a
   expect(await readFile(await download.path(), "utf8")).toBe("built for production\n");
 
   await page.getByRole("button", { name: "Retry", exact: true }).click();
+  await page.getByRole("dialog").getByText("will run again (deploy").waitFor();
   await page.getByRole("dialog").getByRole("button", { name: "Retry" }).click();
   await page.getByText("attempt 3").first().waitFor();
   await visit("workflowruns/nightly/deploy/push?attempt=1");
@@ -41,5 +43,7 @@ test("runs that have left the cluster keep their links, and appear in searches a
   await page.getByRole("log").getByText("pushing to production").waitFor();
   await page.getByRole("link", { name: "its Retry" }).click();
   await page.getByText("attempt 3").first().waitFor();
+  await visit("workflows/release");
+  await shows("archived, retried later");
   expect(world.complaints).toEqual([]);
 });

@@ -197,13 +197,14 @@ describe("a run with 35 jobs, a matrix, a called Workflow and two failures", () 
     expect(await focusedText(page)).toContain("windows, 22, 4");
     expect(await page.evaluate("scrollY")).toBe(100);
     const stops: string[] = [];
-    for (let count = 0; count < 6; count++) {
+    for (let count = 0; count < 7; count++) {
       await page.keyboard.press("Tab");
       stops.push(await page.evaluate<string>("document.activeElement.ariaLabel ?? document.activeElement.innerText"));
     }
     const output = expect.stringMatching(/^Output/);
     expect(stops).toEqual([
       "view Run",
+      "Show script",
       "Re-run job",
       "Search the log",
       "Timestamps",
