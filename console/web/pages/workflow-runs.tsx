@@ -124,6 +124,7 @@ export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
   const list = useWorkflowRuns(namespace, archiveSelectors(query), limit);
   const gates = useMemo(() => waitingGates([...list.objects.values()]), [list.objects]);
   const waits = useMemo(() => otherWaits([...list.objects.values()]), [list.objects]);
+  const retried = useMemo(() => retriedRuns([...list.objects.values()]), [list.objects]);
   // A run with a `run-name` does not record the `name` of its Workflow, so a search also needs the Workflows.
   const workflows = useObjects<Workflow>(
     q === "" ? undefined : { resource: "workflows", ...(namespace && { namespace }) },
@@ -146,7 +147,7 @@ export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
       resource="workflowruns"
       namespace={namespace}
       list={list}
-      columns={workflowRunColumns(gates, waits, retriedRuns(all))}
+      columns={workflowRunColumns(gates, waits, retried)}
       phases={outcomes}
       phaseOf={({ status }) => runOutcome(status)}
       wordsOf={({ metadata, spec, status }) => [

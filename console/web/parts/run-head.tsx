@@ -7,7 +7,7 @@ import type { Permissions } from "#console/protocol.ts";
 import { lackOf } from "#sdk/workflows/tree-model.ts";
 import { listPath, objectPath, runPath, withQuery } from "../model/paths.ts";
 import { runOutcome } from "../model/phases.ts";
-import { valueText } from "../model/titles.ts";
+import { inputText } from "../model/titles.ts";
 import { parentOf, verbsFor } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { Phase } from "./phase.tsx";
@@ -110,7 +110,7 @@ interface InputsProps {
 }
 
 function Inputs({ title, inputs, isFolded = false }: InputsProps) {
-  const all = inputs.map(([name, value]) => [name, valueText(value)] as const);
+  const all = inputs.map(([name, value]) => [name, inputText(value)] as const);
   if (all.length === 0) return null;
   const list = (
     <ul class="inputs" aria-label={title}>

@@ -8,6 +8,7 @@ import { truthWords } from "#workflows/yaml-words.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { useFetched } from "../live/fetched.ts";
 import { runPath } from "../model/paths.ts";
+import { inputText } from "../model/titles.ts";
 import { Field } from "./field.tsx";
 
 type Inputs = NonNullable<Workflow["spec"]["inputs"]>;
@@ -33,6 +34,7 @@ export function StartForm({ workflow, earlier }: Props) {
     event.preventDefault();
     const given = new FormData(event.currentTarget as HTMLFormElement);
     const texts = Object.entries(inputs).map(([input, { type }]) => {
+      if (type === "artifact") return [input, values.get(input) ?? ""] as const;
       const value = given.get(input);
       return [input, type === "boolean" ? String(value !== null) : String(value ?? "")] as const;
     });
@@ -57,7 +59,7 @@ export function StartForm({ workflow, earlier }: Props) {
     Object.entries(inputs)
       .filter(([input]) => overrides.includes(input) === areOverrides)
       .map(([input, spec]) => (
-        <Input key={input} name={input} spec={spec} text={String(values.get(input) ?? presetOf(spec))} />
+        <Input key={input} name={input} spec={spec} text={inputText(values.get(input) ?? presetOf(spec))} />
       ));
   return (
     <form class="card fields start" onSubmit={submit} aria-label={`Start ${name}`}>
@@ -86,6 +88,17 @@ const presetOf = (spec: Inputs[string] | undefined) => String(spec?.default ?? "
 
 function Input({ name, spec, text }: { readonly name: string; readonly text: string; readonly spec: Inputs[string] }) {
   const { type = "string", description, options, required = false } = spec;
+  if (type === "artifact") {
+    return (
+      <div>
+        {name} <small>{description}</small>
+        <div class="dim">
+          {text !== "" && `The run uses ${text} again. `}To upload files, use{" "}
+          <code>krt workflow run --upload {name}=PATH</code>.
+        </div>
+      </div>
+    );
+  }
   if (type !== "boolean") {
     // A choice cannot be empty, and a number can be empty only if it has no default to fall back on.
     const needsValue = required || type === "choice" || (type === "number" && presetOf(spec) !== "");

@@ -3,16 +3,15 @@ import { readFile, writeFile } from "node:fs/promises";
 import type { Locator, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import { annotations, labels } from "#api/labels.ts";
-import { persistentWorkspaces, workflowRuns, workflows } from "#api/resources.ts";
-import { createClient } from "#kube/client.ts";
-import { namespace, workflowRun } from "#test/integration/support/cluster.ts";
+import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
+import { bashRun, bashRuntime, namespace, workflowRun } from "#test/integration/support/cluster.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { expression, job } from "./sample-workflows.ts";
 import { ConsoleWorld } from "./world.ts";
 
 let world: ConsoleWorld;
 beforeAll(async () => {
-  world = await ConsoleWorld.start();
+  world = await ConsoleWorld.start({}, bashRuntime({ saveWorkspaces: true }));
 });
 afterAll(() => world.stop());
 afterEach(() => expect(world.complaints.splice(0)).toEqual([]));
@@ -69,7 +68,7 @@ test("a run shows who started it, who approved its gate, and when its job moved"
     ({ status }) => status?.jobs?.ship?.phase === "Suspended",
   );
   const user = metadata.annotations?.[annotations.submitter];
-  const workspaces = createClient(cluster.transport).of(persistentWorkspaces);
+  const workspaces = cluster.client.of(persistentWorkspaces);
   const { items } = await workspaces.list({ namespace, labelSelector: `${labels.workflowRun}=moved` });
   for (const workspace of items) await workspaces.patch(workspace.metadata, { spec: { save: true } });
 
@@ -98,7 +97,7 @@ test("a Retry names the jobs that it repeats, and can continue from the failed s
 
   await button(page, "Retry").click();
   const dialog = page.getByRole("dialog");
-  await dialog.getByText("2 jobs will run again (load, report)").waitFor();
+  await dialog.getByText("2 jobs will run again (load and report)").waitFor();
   await dialog.getByLabel("Continue from the failed step").check();
   await dialog.getByText("continues from load/put").waitFor();
   await button(dialog, "Retry").click();
@@ -155,9 +154,16 @@ test("the last line of a log stays in view when the log shrinks, and the statech
   expect((await edges("table.next")).right).toBeLessThan((await edges(".statechart")).left);
 });
 
-test("a run starts again with edited inputs, and keeps its other inputs and its scheduled time", async () => {
+test("a run starts again with edited inputs, and keeps its other inputs, its files and its scheduled time", async () => {
   const { cluster } = world;
-  const inputs = { table: {}, suffix: { default: "-beta" }, dry: { type: "boolean" as const, default: true } };
+  await cluster.create(runs, bashRun("export", 'echo 1 >"$KRUNTIME_ARTIFACTS_DIR/rows.csv"'));
+  const rows = (await cluster.finished("export")).status?.artifactRefs?.[0];
+  const inputs = {
+    table: {},
+    rows: { type: "artifact" as const, required: true },
+    suffix: { default: "-beta" },
+    dry: { type: "boolean" as const, default: true },
+  };
   await cluster.create(workflows, {
     metadata: { name: "copy", namespace },
     spec: { inputs, jobs: { copy: job([], { run: "true" }) } },
@@ -165,7 +171,7 @@ test("a run starts again with edited inputs, and keeps its other inputs and its 
   const spec = {
     workflowRef: { name: "copy" },
     scheduledTime: "2026-03-01T00:00:00Z",
-    inputs: { table: "users", suffix: "", dry: false },
+    inputs: { table: "users", rows, suffix: "", dry: false },
   };
   await cluster.create(workflowRuns, {
     metadata: { name: "first", namespace, labels: { [labels.backfill]: "a" } },
@@ -190,7 +196,7 @@ test.each(["on", "true"])(
       metadata,
       spec: { [key]: { schedule }, jobs: { one: job([], { run: "true" }) } },
     });
-    const client = createClient(world.cluster.transport).of(workflows);
+    const client = world.cluster.client.of(workflows);
     const suspended = async () =>
       plainTriggers((await client.get(metadata)).spec).schedule.map(({ suspend }) => suspend);
     const page = await open(`workflows/${metadata.name}`);

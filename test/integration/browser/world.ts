@@ -21,10 +21,13 @@ export class ConsoleWorld {
     this.console = running;
   }
 
-  static async start(options?: Parameters<typeof TestCluster.start>[0]): Promise<ConsoleWorld> {
+  static async start(
+    options?: Parameters<typeof TestCluster.start>[0],
+    runtime = bashRuntime(),
+  ): Promise<ConsoleWorld> {
     const cluster = await TestCluster.start(options);
     await cluster.create(persistentVolumeClaims, claim);
-    await cluster.create(runtimes, bashRuntime());
+    await cluster.create(runtimes, runtime);
     await cluster.ready("bash", 1);
     return new ConsoleWorld(cluster, await startChromium(), await serve(cluster, 0));
   }
