@@ -252,6 +252,10 @@ const workflow = {
     "A job of a GitHub workflow was skipped because no machine matches its `runs-on` labels, or because `--job` or `--matrix` did not select it.",
     "To run the job on this machine anyway, add `--platform LABEL=this-machine`.",
   ],
+  SkippedByUser: [
+    "The job did not succeed, and a user skipped it, so the run continued without it.",
+    "To run the job after all, use krt workflow retry NAME --job JOB.",
+  ],
   InstanceFailed: [
     "Another matrix instance failed, so fail-fast cancelled this instance.",
     "Check the instance that failed. To let the other instances continue, set fail-fast: false.",
@@ -319,6 +323,14 @@ const action = {
     "There are no jobs to retry.",
     "To rerun a job that succeeded, use krt workflow retry NAME --job JOB.",
   ],
+  NothingToSkip: [
+    "The Skip action selects no failed or cancelled job of a top-level run.",
+    "List the jobs with krt workflow get NAME, and select a failed job with --job.",
+  ],
+  CannotSkipJob: [
+    "A selected job has a gate that a Skip action must not pass, or depends on another selected job. Nothing was changed.",
+    "To run the job again instead, use krt workflow retry NAME.",
+  ],
   CannotContinueJob: [
     "A Retry with fromFailedStep includes a job that cannot continue from its failed step. Nothing was changed.",
     "To repeat all steps of the failed jobs, use krt workflow retry NAME. To continue only the other jobs, select them with --node-field-selector.",
@@ -328,7 +340,7 @@ const action = {
     "Use the fields name, job, step, displayName, phase or type, with the operator = or !=.",
   ],
   InvalidOutputParameters: [
-    "The supplied outputs are not valid for the gate.",
+    "The supplied outputs are not valid for the gate or the skipped job.",
     "Supply the outputs with krt workflow resume NAME --node-field-selector name=JOB/STEP --set-output OUTPUT=VALUE.",
   ],
   InvalidInputs: [
@@ -337,7 +349,7 @@ const action = {
   ],
   UnsupportedAction: [
     "The controller does not support the requested action.",
-    "Use Suspend, Resume, Stop, Terminate or Retry.",
+    "Use Suspend, Resume, Stop, Terminate, Retry or Skip.",
   ],
 } as const;
 

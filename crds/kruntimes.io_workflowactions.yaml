@@ -79,6 +79,9 @@ spec:
                 - rule: "!has(self.retry) || self.action == 'Retry'"
                   message: retry is only valid when action is Retry
                   fieldPath: .retry
+                - rule: "!has(self.skip) || self.action == 'Skip'"
+                  message: skip is only valid when action is Skip
+                  fieldPath: .skip
                 - rule: "has(self.workflowRef) ? has(oldSelf.workflowRef) && self.workflowRef == oldSelf.workflowRef : !has(oldSelf.workflowRef)"
                   message: workflowRef cannot be changed; create a new object instead
                   fieldPath: .workflowRef
@@ -98,6 +101,10 @@ spec:
                 - rule: "has(self.retry) ? has(oldSelf.retry) && self.retry == oldSelf.retry : !has(oldSelf.retry)"
                   message: retry cannot be changed; create a new object instead
                   fieldPath: .retry
+                  reason: FieldValueForbidden
+                - rule: "has(self.skip) ? has(oldSelf.skip) && self.skip == oldSelf.skip : !has(oldSelf.skip)"
+                  message: skip cannot be changed; create a new object instead
+                  fieldPath: .skip
                   reason: FieldValueForbidden
                 - rule: "has(self.requester) ? has(oldSelf.requester) && self.requester == oldSelf.requester : !has(oldSelf.requester)"
                   message: requester cannot be changed; create a new object instead
@@ -124,13 +131,13 @@ spec:
                       type: string
                       maxLength: 64
                 action:
-                  description: "What to do: `Suspend`, `Resume`, `Stop`, `Terminate` or `Retry`. The controller rejects other values."
+                  description: "What to do: `Suspend`, `Resume`, `Stop`, `Terminate`, `Retry` or `Skip`. The controller rejects other values."
                   type: string
                   pattern: ^[A-Za-z]{1,63}$
                   maxLength: 63
                   x-kubernetes-validations:
-                    - rule: "!(self in ['suspend', 'resume', 'stop', 'terminate', 'retry'])"
-                      message: "action must begin with a capital letter: Suspend, Resume, Stop, Terminate or Retry"
+                    - rule: "!(self in ['suspend', 'resume', 'stop', 'terminate', 'retry', 'skip'])"
+                      message: "action must begin with a capital letter: Suspend, Resume, Stop, Terminate, Retry or Skip"
                 resume:
                   description: Parameters for the `Resume` action.
                   type: object
@@ -279,7 +286,7 @@ spec:
                   type: string
                   format: date-time
                 resultingWorkflow:
-                  description: The WorkflowRun that a Retry action has recreated from the archive. It has the same name and a new UID.
+                  description: The WorkflowRun that a Retry or Skip action has recreated from the archive. It has the same name and a new UID.
                   type: object
                   required:
                     - name

@@ -95,6 +95,7 @@ spec:
                           - number
                           - boolean
                           - choice
+                          - artifact
                         default: string
                       required:
                         description: Whether the caller must provide the input.
@@ -123,13 +124,15 @@ spec:
                   maxProperties: 64
                   additionalProperties:
                     type: object
-                    required:
-                      - value
                     properties:
                       value:
-                        description: Expression that computes the output from the jobs of a Workflow or the steps of an Action.
+                        description: Expression that computes the output from the jobs. Set either `value` or `from`.
                         type: string
                         maxLength: 8192
+                      from:
+                        description: Artifact to return, as `jobs.JOB.artifacts.NAME`.
+                        type: string
+                        maxLength: 512
                       description:
                         description: Human-readable description of the output.
                         type: string
@@ -195,6 +198,9 @@ spec:
                             description: Maximum number of instances that run at the same time.
                             type: integer
                             minimum: 1
+                          allow-empty:
+                            description: If true, a matrix without combinations succeeds instead of failing the job. Defaults to false.
+                            type: boolean
                           fail-fast:
                             description: If true, the other instances are cancelled when one fails. Defaults to true.
                             type: boolean
@@ -400,12 +406,12 @@ spec:
                                   - path
                                 properties:
                                   from:
-                                    description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job.
+                                    description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job, or `inputs.NAME` for an artifact input. Use `jobs.JOB.instances.*.artifacts.NAME` to download from every instance of a matrix, into numbered directories.
                                     type: string
-                                    pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$
+                                    pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$|^inputs\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.instances\.\*\.artifacts(\..+)?$
                                     maxLength: 512
                                   pattern:
-                                    description: Downloads only the artifacts whose names match this pattern, when `from` is `jobs.JOB.artifacts`. `*` matches any string, and `?` matches one character.
+                                    description: Downloads only the artifacts whose names match this pattern, when `from` ends with `.artifacts`. `*` matches any string, and `?` matches one character.
                                     type: string
                                     minLength: 1
                                     maxLength: 512
@@ -434,7 +440,7 @@ spec:
                               minLength: 1
                               maxLength: 253
                             with:
-                              description: Inputs to pass to the Action or Workflow in `uses`.
+                              description: "Inputs to pass to the Action or Workflow in `uses`. Pass an artifact to a Workflow as `{from: REFERENCE}`."
                               type: object
                               maxProperties: 64
                               additionalProperties:
@@ -538,7 +544,7 @@ spec:
                             type: string
                             maxLength: 262144
                           itemsFrom:
-                            description: Artifact that has the items, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. A file is read like `items`. In a directory, each file is an item.
+                            description: Artifact that has the items, as `inputs.NAME` or `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. A file is read like `items`. In a directory, each file is an item.
                             type: string
                             maxLength: 512
                           artifacts:
@@ -570,7 +576,7 @@ spec:
                             minimum: 0
                             maximum: 1000000
                       with:
-                        description: Inputs to pass to the Action or Workflow in `uses`.
+                        description: "Inputs to pass to the Action or Workflow in `uses`. Pass an artifact to a Workflow as `{from: REFERENCE}`."
                         type: object
                         maxProperties: 64
                         additionalProperties:

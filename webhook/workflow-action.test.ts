@@ -104,3 +104,16 @@ test.each<[string, object, Partial<Lookups>, string]>([
   const object = action(inputs, { uid: "w-uid" });
   expect((await review({ ...request, object }, { controller, lookups: found })).kind).toBe(verdict);
 });
+
+test.each([
+  ["admitted", async () => ({ allowed: true })],
+  ["forbidden", async () => ({ allowed: false })],
+  ["undecided", () => Promise.reject(new Error("no response"))],
+])("a Skip is %s, according to the permission to create WorkflowRuns", async (kind, mayStart) => {
+  const object = {
+    ...action({}),
+    spec: { workflowRef: { name: "w" }, action: "Skip", skip: { nodeFieldSelector: "job=a" } },
+  };
+  const request = { operation: "CREATE", kind: "WorkflowAction", namespace: "n", object, requester } as const;
+  expect(await review(request, { controller, lookups: lookups({ mayStart }) })).toMatchObject({ kind });
+});

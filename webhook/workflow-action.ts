@@ -9,7 +9,7 @@ import { compileInputs } from "#workflows/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { givenInputs, overrideInputs } from "#workflows/run-inputs.ts";
 import { readSnapshot, type Snapshot } from "#workflows/snapshot.ts";
-import { type Check, checkRunPermissionIf, type Review } from "./check.ts";
+import { type Check, checkCreatePermission, checkRunPermissionIf, type Review } from "./check.ts";
 import type { Lookups } from "./lookups.ts";
 import { controllingWorkflowRun } from "./ownership.ts";
 import { admitted, verdictOf } from "./verdict.ts";
@@ -19,6 +19,9 @@ import { admitted, verdictOf } from "./verdict.ts";
  * change them. The controller checks everything else about the target when it applies the action.
  */
 export const checkWorkflowAction: Check<WorkflowAction> = async (request, { lookups }) => {
+  // A Skip bypasses a job, and its outputs can select code.
+  if (request.object.spec.action === "Skip")
+    return checkCreatePermission("a Skip action", "workflowruns", request, lookups);
   const { workflowRef, retry: { inputs = {} } = {} } = request.object.spec;
   if (Object.keys(inputs).length === 0) return admitted;
   const live = await liveTarget(request, lookups);

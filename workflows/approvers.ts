@@ -19,7 +19,7 @@ export function approverErrors({ users = [], groups = [], excludeSubmitter }: Ap
 }
 
 /**
- * Returns the users who submitted a run or changed its inputs, or undefined if one of them is unknown.
+ * Returns the users who submitted a run, changed its inputs or supplied outputs, or undefined if one of them is unknown.
  *
  * @param root the top-level run, which receives every Retry
  */

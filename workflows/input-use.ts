@@ -44,6 +44,10 @@ export function matrixUsesInputs({ strategy }: JobPlan, names: ReadonlySet<strin
 export const usesStrategy = (job: JobPlan, names: readonly string[]): boolean =>
   anyUses(inJob(job), new Set(names), "strategy");
 
+/** Whether a job passes `run.attempt` to the Workflow that it calls. */
+export const passesRunAttempt = ({ work }: JobPlan): boolean =>
+  anyUses(jobKind(work).templates(work).flatMap(inTemplate), new Set(["attempt"]), "run");
+
 /** Whether a step passes `job.status` to its Action, in `with` or `env`. */
 export const passesJobStatus = ({ env, work }: StepPlan): boolean =>
   anyUses([...inEnv(env), ...stepKind(work).templates(work).flatMap(inTemplate)], new Set(["status"]), "job");

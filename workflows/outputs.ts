@@ -5,7 +5,7 @@ import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts"
 
 /** The character limits for one output and for all outputs, which match the limits for Runs. */
 const maxOutput = boundOf(JobStatus.properties.outputs.additionalProperties);
-const maxOutputs = 65_536;
+export const maxOutputs = 65_536;
 
 export type OutputsResult =
   | { readonly ok: true; readonly outputs: Record<string, string> }

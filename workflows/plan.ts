@@ -163,10 +163,10 @@ export interface WorkflowWork {
   /** Name of the Workflow. */
   readonly workflow: string;
   readonly with: ReadonlyMap<string, Template>;
+  /** The plan of the Workflow, if its definition is known. */
+  readonly plan?: WorkflowPlan;
   /** Set if the Workflow contains a gate, at any depth. */
   readonly hasGate?: true;
-  /** The inputs that the Workflow declares. Only set for a GitHub job. */
-  readonly inputs?: ReadonlyMap<string, InputPlan>;
 }
 
 /** A job that runs as a Batch. */

@@ -7,7 +7,7 @@ import { failsRun } from "#machines/work/derive.ts";
 import { jsonEqual } from "#util/json.ts";
 import { matrixUsesInputs, usesInputs, usesStrategy } from "./input-use.ts";
 import { instanceKey, instancesOf } from "./matrix.ts";
-import { matchesNode, type NodeFieldSelector } from "./node-field-selector.ts";
+import { matchesNode, type Node, type NodeFieldSelector } from "./node-field-selector.ts";
 import { artifactsUsedBy, hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
 import { isFromJob } from "./references.ts";
 import { isCleanupJob, isNoLongerExcluded, isNowExcluded } from "./retry-conditions.ts";
@@ -70,7 +70,7 @@ export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): R
 }
 
 /** Returns the jobs whose gates come before a job that the changed inputs affect, directly or through its dependencies. */
-function outdatedApprovals(plan: WorkflowPlan, jobs: Jobs, changed: ReadonlySet<string>): string[] {
+export function outdatedApprovals(plan: WorkflowPlan, jobs: Jobs, changed: ReadonlySet<string>): string[] {
   const all = [...plan.jobs.values()];
   const users = all.filter((job) => usesInputs(plan, job, changed) || matrixUsesInputs(job, changed));
   // A gate in a matrix approves one instance, so a change to that matrix alone leaves the approval valid.
@@ -78,7 +78,7 @@ function outdatedApprovals(plan: WorkflowPlan, jobs: Jobs, changed: ReadonlySet<
     ancestors.includes(gate) &&
     users.some((user) => user.id !== gate && (user.id === id || ancestors.includes(user.id)));
   return all
-    .filter((job) => hasGate(job) && memberOf(jobs, job.id)?.phase !== "Skipped")
+    .filter((job) => hasGate(job) && !neverRan(memberOf(jobs, job.id)))
     .map(({ id }) => id)
     .filter((gate) => all.some((job) => guards(gate, job)));
 }
@@ -136,6 +136,13 @@ function chosenOf(
   return isSame ? undefined : placed;
 }
 
+/** Returns a job or an instance as a selector sees it. An instance also answers to the name of its matrix. */
+export function jobNode(job: JobPlan, id: string, status: JobStatus | undefined, selector: NodeFieldSelector): Node {
+  const namesMatrix = selector.some(({ field, value }) => ["name", "displayName"].includes(field) && value === job.id);
+  const name = namesMatrix ? job.id : id;
+  return { name, job: job.id, step: "", displayName: name, phase: status?.phase ?? "Waiting", type: "Job" };
+}
+
 function isChosen(job: JobPlan, id: string, jobs: Jobs, choice: RetryChoice): boolean {
   const { selector, restartSuccessful } = choice;
   const status = memberOf(jobs, id);
@@ -145,13 +152,9 @@ function isChosen(job: JobPlan, id: string, jobs: Jobs, choice: RetryChoice): bo
       ? job.ancestors.some((ancestor) => hasWorkLeft(memberOf(jobs, ancestor)))
       : hasWorkLeft(status) || isNoLongerExcluded(job, jobs, choice.values);
   if (selector === undefined) return isOpen;
-  const phase = status?.phase ?? "Waiting";
-  const base = { job: job.id, phase };
-  // An instance also answers to the name of its matrix.
-  const namesMatrix = selector.some(({ field, value }) => ["name", "displayName"].includes(field) && value === job.id);
-  const jobName = namesMatrix ? job.id : id;
+  const base = jobNode(job, id, status, selector);
   const nodes = [
-    { ...base, name: jobName, step: "", displayName: jobName, type: "Job" },
+    base,
     ...stepsOf(job).map(({ name, index, work }) => {
       const type = stepKind(work).node;
       const stepPhase = status?.steps?.[index]?.phase ?? "Waiting";
@@ -160,6 +163,9 @@ function isChosen(job: JobPlan, id: string, jobs: Jobs, choice: RetryChoice): bo
   ];
   return (isOpen || restartSuccessful) && nodes.some((node) => matchesNode(selector, node));
 }
+
+/** A job that a user has skipped counts as done. */
+const neverRan = (status: JobStatus | undefined): boolean => status?.phase === "Skipped" && !status.continued;
 
 const hasWorkLeft = (status: JobStatus | undefined): boolean =>
   status === undefined || !hasEnded(status.phase) || failsRun(status);
@@ -196,10 +202,10 @@ export function missingArtifact(
 
 /** Whether a condition, or a kept dependency that did not pass, can skip a skipped job again. */
 function mayStaySkipped(plan: WorkflowPlan, job: JobPlan, jobs: Jobs, set: ReadonlyMap<string, Rerun>): boolean {
-  if (memberOf(jobs, job.id)?.phase !== "Skipped") return false;
+  if (!neverRan(memberOf(jobs, job.id))) return false;
   return [job.id, ...job.ancestors].some((id) => {
     const status = memberOf(jobs, id);
-    return set.has(id) ? plan.jobs.get(id)?.if !== undefined : status?.phase === "Skipped" || hasWorkLeft(status);
+    return set.has(id) ? plan.jobs.get(id)?.if !== undefined : neverRan(status) || hasWorkLeft(status);
   });
 }
 
@@ -216,6 +222,7 @@ function missingOf(
     const ref = memberOf(memberOf(jobs, key)?.artifacts, name);
     return ref === undefined ? [] : [ref];
   });
+  if (memberOf(jobs, producer)?.reason === "SkippedByUser" && !isOptional) return "but a skipped job has no artifacts";
   const canStillCome = rerun?.some(({ runs }) => runs) === true;
   if (refs.length === 0)
     return canStillCome || isOptional ? undefined : "which is not being retried and did not produce that artifact";

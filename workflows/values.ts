@@ -30,10 +30,10 @@ export function outcomeOf({ phase }: Pick<JobStatus | StepStatus, "phase">): Res
 
 /**
  * Returns a job's `result` or a step's `conclusion`, which other jobs and steps act on. A failure with `continue-on-error` does
- * not count as a failure.
+ * not count as a failure, and nor does a job that a user has skipped.
  */
 export function resultOf(member: Pick<JobStatus | StepStatus, "phase" | "continued">): Result | undefined {
-  return member.phase === "Failed" && member.continued === true ? "success" : outcomeOf(member);
+  return member.phase !== "Cancelled" && member.continued === true ? "success" : outcomeOf(member);
 }
 
 /** Summarizes the outcomes of a job's direct and indirect dependencies, as GitHub does. */

@@ -18,8 +18,11 @@ import {
 export const workflowActionPhases = ["Pending", "Succeeded", "Failed"] as const;
 
 /** The actions that the workflow controller supports. The schema of `spec.action` allows future additions. */
-export const workflowActionVerbs = ["Suspend", "Resume", "Stop", "Terminate", "Retry"] as const;
+export const workflowActionVerbs = ["Suspend", "Resume", "Stop", "Terminate", "Retry", "Skip"] as const;
 export type WorkflowActionVerb = (typeof workflowActionVerbs)[number];
+
+/** Whether an action begins another attempt of a finished run, which may exist only in the archive. */
+export const reopensRun = (action: string): boolean => action === "Retry" || action === "Skip";
 
 const Selector = () =>
   Type.Optional(
@@ -49,13 +52,13 @@ export const WorkflowActionSpec = Type.Object(
     ),
     action: Type.String({
       description:
-        "What to do: `Suspend`, `Resume`, `Stop`, `Terminate` or `Retry`. The controller rejects other values.",
+        "What to do: `Suspend`, `Resume`, `Stop`, `Terminate`, `Retry` or `Skip`. The controller rejects other values.",
       maxLength: 63,
       pattern: "^[A-Za-z]{1,63}$",
       "x-kubernetes-validations": [
         {
           rule: `!(self in [${workflowActionVerbs.map((verb) => `'${verb.toLowerCase()}'`).join(", ")}])`,
-          message: "action must begin with a capital letter: Suspend, Resume, Stop, Terminate or Retry",
+          message: "action must begin with a capital letter: Suspend, Resume, Stop, Terminate, Retry or Skip",
         },
       ],
     }),
@@ -179,7 +182,12 @@ export const WorkflowActionSpec = Type.Object(
         message: "retry is only valid when action is Retry",
         fieldPath: ".retry",
       },
-      ...immutable("workflowRef", "action", "resume", "stop", "retry", "requester"),
+      {
+        rule: "!has(self.skip) || self.action == 'Skip'",
+        message: "skip is only valid when action is Skip",
+        fieldPath: ".skip",
+      },
+      ...immutable("workflowRef", "action", "resume", "stop", "retry", "skip", "requester"),
     ],
   },
 );
@@ -200,7 +208,7 @@ export const WorkflowActionStatus = Type.Object(
         },
         {
           description:
-            "The WorkflowRun that a Retry action has recreated from the archive. It has the same name and a new UID.",
+            "The WorkflowRun that a Retry or Skip action has recreated from the archive. It has the same name and a new UID.",
         },
       ),
     ),

@@ -279,6 +279,7 @@ export const JobStatus = Type.Object({
           Type.Object(
             {
               name: Type.String({ description: "Name of the child WorkflowRun.", maxLength: 63 }),
+              rootAttempt: Type.Integer({ description: "Attempt of the top-level run after the Retry.", minimum: 1 }),
               failedItems: Type.Optional(Type.Boolean({ description: "True if the Retry set `failedItems`." })),
               fromFailedStep: Type.Optional(Type.Boolean({ description: "True if the Retry set `fromFailedStep`." })),
             },
@@ -493,10 +494,13 @@ export const WorkflowRunStatus = Type.Object(
       Type.Boolean({ description: "True if the run is suspended, so that nothing new starts." }),
     ),
     attempt: Type.Optional(
-      Type.Integer({ description: "Number of the current attempt. Each Retry or Skip increments it.", minimum: 1 }),
+      Type.Integer({
+        description: "Number of the current attempt. Each Retry or Skip increments it.",
+        minimum: 1,
+      }),
     ),
-    callerAttempt: Type.Optional(
-      Type.Integer({ description: "Attempt of the calling job that last continued this child run.", minimum: 1 }),
+    rootAttempt: Type.Optional(
+      Type.Integer({ description: "Attempt of the top-level run that last continued this child run.", minimum: 1 }),
     ),
     inputs: Type.Optional(
       Opaque({

@@ -303,7 +303,7 @@ policies:
   # Installs the policies that restrict which component can make each status change. For example, an agent can only update the
   # Runs on its own Pod. The policies that protect identities and approvals are always installed.
   enabled: true
-  # Requires a user who creates a WorkflowAction to have the matching verb (`suspend`, `resume`, `stop`, `terminate` or `retry`)
+  # Requires a user who creates a WorkflowAction to have the matching verb (`suspend`, `resume`, `stop`, `terminate`, `retry` or `skip`)
   # on the WorkflowRun.
   workflowActionVerbs: false
 

@@ -9,7 +9,8 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { listAll } from "#kube/client.ts";
 import { printable } from "#sdk/text.ts";
 import { ActionError, performAction } from "#sdk/workflows/action-request.ts";
-import { rerunParameters } from "#sdk/workflows/rerun.ts";
+import { jobSelector, rerunParameters } from "#sdk/workflows/rerun.ts";
+import { withoutUndefined } from "#util/json.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { clusterError, nameAdvice } from "../cluster/errors.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
@@ -42,7 +43,7 @@ interface Verb {
   readonly action: WorkflowActionVerb;
   readonly summary: string;
   readonly description: string;
-  readonly options: readonly ("nodes" | "outputs" | "message" | "retry")[];
+  readonly options: readonly ("nodes" | "outputs" | "message" | "retry" | "skip")[];
   /** Whether --all and --selector include this run. */
   readonly appliesTo: (run: WorkflowRun) => boolean;
   readonly examples: readonly (readonly [what: string, line: string])[];
@@ -114,6 +115,18 @@ const verbs: readonly Verb[] = [
       ["Rerun all jobs with the same inputs", "workflow retry ci-x7k2p --all-jobs"],
     ],
   },
+  {
+    action: "Skip",
+    summary: "continue finished WorkflowRuns after a failed job",
+    description:
+      "Skips failed jobs, for example because you have done their work manually. The jobs that depend on them run as if they had succeeded. You cannot skip a gate (approval step). Requires permission to create WorkflowRuns.",
+    options: ["skip"],
+    appliesTo: ({ status }) => status?.phase === "Failed",
+    examples: [
+      ["Skip a job and supply its output", "workflow skip ci-x7k2p --job migrate --set-output version=42"],
+      ["Skip one instance of a matrix", "workflow skip ci-x7k2p --job convert.7 --message 'corrupt file'"],
+    ],
+  },
 ];
 
 const codeHelp = `
@@ -124,7 +137,9 @@ Exit codes:
     3  the action was accepted, but was not processed within --timeout
     5  the WorkflowRun was not found, or permission was denied`;
 
-/** `krt workflow suspend|resume|stop|terminate|retry NAME...` */
+const dryRunOption = () => new Option("--dry-run", "only show which jobs would run again").conflicts("output");
+
+/** `krt workflow suspend|resume|stop|terminate|retry|skip NAME...` */
 export const addWorkflowActions: AddCommand = (parent, env, end) => {
   for (const verb of verbs) {
     const word = verb.action.toLowerCase();
@@ -160,7 +175,17 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       command.option("--from-failed-step", "continue each failed job from its failed step, with its existing files");
       command.option("--failed-items", "in batch jobs, run only the items that failed or did not finish");
       command.option("--set <name=value>", "change the value of an input (repeatable)", pairs);
-      command.addOption(new Option("--dry-run", "only show which jobs would run again").conflicts("output"));
+      command.addOption(dryRunOption());
+    }
+    if (verb.options.includes("skip")) {
+      command.requiredOption(
+        "--job <id>",
+        "skip this job or matrix instance (e.g. test.2), or all failed instances of this matrix",
+        oneJob,
+      );
+      command.option("--set-output <name=value>", "set an output of the skipped job (repeatable)", pairs);
+      command.option("--message <text>", "reason for skipping");
+      command.addOption(dryRunOption());
     }
     if (verb.options.includes("message")) command.option("--message <text>", "reason for stopping");
     command.action(async (names: string[], flags: Flags) => {
@@ -214,13 +239,13 @@ async function act(
 ): Promise<ExitCode> {
   const { client, namespace, env } = cluster;
   const { clock, random, interrupted: signal } = env;
-  const parameters = parametersOf(action, flags);
+  const parameters = action === "Skip" ? skipParameters(flags) : parametersOf(action, flags);
   const after: WorkflowRun[] = [];
   const code = await forEachName(workflowRuns, names, cluster, async (name) => {
     try {
       if (flags.dryRun) {
         const { dryRunRetry } = await import("../cluster/retry-dry-run.ts");
-        env.out.write(`${printable(await dryRunRetry(name, parameters?.retry, cluster))}\n`);
+        env.out.write(`${printable(await dryRunRetry(name, parameters ?? {}, cluster))}\n`);
         return undefined;
       }
       const request = { namespace, name, action, ...(parameters && { parameters }) };
@@ -254,6 +279,10 @@ function resultLine({
   const what = status?.message ?? `${spec.action} requested for WorkflowRun ${spec.workflowRef.name}`;
   return `${printable(what)} (WorkflowAction ${metadata.name})`;
 }
+
+const skipParameters = ({ job = "", setOutput: outputParameters, message }: Flags): Partial<WorkflowActionSpec> => ({
+  skip: { nodeFieldSelector: jobSelector(job), ...withoutUndefined({ outputParameters, message }) },
+});
 
 function parametersOf(action: WorkflowActionVerb, flags: Flags): Partial<WorkflowActionSpec> | undefined {
   const { nodeFieldSelector, setOutput, message } = flags;
@@ -332,12 +361,7 @@ async function actionError(
       ? "Use --no-wait, or ask for permission to get and watch workflowactions."
       : code === "NotFound"
         ? await missingAdvice(name, cluster)
-        : // The message explains a collision, and the general advice to delete the other object would destroy a run.
-          filledIn(
-            reason === "NameCollision" ? undefined : adviceFor(reason),
-            await runToAdvise(name, reason, cluster),
-            error,
-          );
+        : filledIn(adviceAfter(verb, reason), await runToAdvise(name, reason, cluster), error);
   return new CliError(`${verb} of ${name}: ${why}${which}`, {
     exitCode: exitCodeOf[code],
     cause: error,
@@ -345,9 +369,15 @@ async function actionError(
   });
 }
 
+function adviceAfter(verb: WorkflowActionVerb, reason: string | undefined): string | undefined {
+  if (verb === "Skip" && reason === "InvalidOutputParameters") return "Set each output with --set-output OUTPUT=VALUE.";
+  // The message explains a collision, and the general advice to delete the other object would destroy a run.
+  return reason === "NameCollision" ? undefined : adviceFor(reason);
+}
+
 /** Only a top-level run can be retried, so advice to retry a called run names its top-level run. */
 async function runToAdvise(name: string, reason: string | undefined, cluster: ClusterContext): Promise<string> {
-  if (reason !== "WorkflowCompleted" && reason !== "NothingToRetry") return name;
+  if (reason !== "WorkflowCompleted" && reason !== "NothingToRetry" && reason !== "NothingToSkip") return name;
   const { client, namespace } = cluster;
   const visited = new Set<string>();
   let top = name;

@@ -47,13 +47,13 @@ function moveLines({ status }: WorkflowRun): string[] {
 
 function actionLines({ status }: WorkflowRun): string[] {
   const rows = (status?.actionHistory ?? []).map(
-    ({ at, attempt, action, user = unknownUser, gates = "", changedInputs, fromFailedStep }) =>
+    ({ at, attempt, action, user = unknownUser, gates = "", jobs, changedInputs, fromFailedStep }) =>
       [
         at.replace(/\.\d+/, ""),
         String(attempt),
         action,
         user,
-        changedInputs ? "changed inputs" : fromFailedStep ? "from the failed step" : gates,
+        changedInputs ? "changed inputs" : fromFailedStep ? "from the failed step" : (jobs ?? gates),
       ].map(printable),
   );
   return table(["TIME", "ATTEMPT", "ACTION", "USER", "DETAILS"], rows);

@@ -90,7 +90,7 @@ const cases: Record<string, { text: string; want: string }> = {
   },
   "a WorkflowAction in small letters, with the parameters of another one": {
     text: `${header}\nkind: WorkflowAction\nmetadata: {generateName: stop-}\nspec: {workflowRef: {name: ci-1}, action: resume, stop: {}}\n`,
-    want: `ci.yaml:4:35: WorkflowAction stop-*: spec.action: action must begin with a capital letter: Suspend, Resume, Stop, Terminate or Retry
+    want: `ci.yaml:4:35: WorkflowAction stop-*: spec.action: action must begin with a capital letter: Suspend, Resume, Stop, Terminate, Retry or Skip
     spec: {workflowRef: {name: ci-1}, action: resume, stop: {}}
                                       ^
 ci.yaml:4:51: WorkflowAction stop-*: spec.stop: stop is only valid when action is Stop

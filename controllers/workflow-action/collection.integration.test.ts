@@ -18,7 +18,7 @@ const isDeletion = ({ verb, resource }: FaultRequest) => verb === "delete" && re
 test.each([
   ["applied", "Suspend"],
   ["refused", "Resume"],
-  ["not known", "Skip"],
+  ["not known", "Rewind"],
 ])("an action that was %s is deleted after its TTL, and not before", async (_, action) => {
   await world.run("ci", { a: job(["one"]) });
   await world.ask("ci", action, {}, { name: "asked" });

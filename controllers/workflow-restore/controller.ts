@@ -1,4 +1,4 @@
-import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+import { reopensRun, type WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
@@ -53,7 +53,7 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
   const controller = createController({ name: "workflow-restore", reconcile, workers: 2, maxDelayMs, ...deps });
   informers.workflowActions.onChange((old, next) => {
     const action = next ?? old;
-    if (action?.spec.action === "Retry")
+    if (action && reopensRun(action.spec.action))
       controller.enqueue(`${action.metadata.namespace}/${action.spec.workflowRef.name}`);
   });
   informers.workflowRuns.onChange((old, next) => {
@@ -119,7 +119,7 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
       throw new Error("the statechart accepted a run that is not archived");
 
     const plan = await sources.archivedPlan(record.workflowRun, record.snapshot);
-    const { rejection, status } = retryArchived(action, archived, plan, clock.now());
+    const { rejection, status } = retryArchived(action, archived, plan, clock.now(), record.calledRuns);
     if (rejection !== undefined) return finish(rejection);
     if (live && !hasClaimed(action, live) && (ownerOf(live) || !isCopyOf(archived, live))) return discard(live);
 
@@ -127,7 +127,7 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
     const { name, uid, resourceVersion } = placeholder.metadata;
     if (!(await answering.send(action, { type: "RUN_RECREATED", name, uid, now: clock.now() }))) return again;
     informers.workflowRuns.noteWrite(await completePlaceholder(deps, record, placeholder, status), resourceVersion);
-    const message = `Retry was applied to the archived run ${archived.metadata.uid}, as requested by WorkflowAction ${action.metadata.name}`;
+    const message = `${action.spec.action} was applied to the archived run ${archived.metadata.uid}, as requested by WorkflowAction ${action.metadata.name}`;
     recordEvent(recorder, workflowRuns, placeholder, { type: "Normal", reason: "WorkflowActionApplied", message });
     return again;
   }

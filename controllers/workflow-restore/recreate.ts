@@ -1,5 +1,6 @@
 /** Recreates the objects of an archived run. Every step is idempotent, and the status of the top-level run is written last. */
 
+import { groupsAnnotation, inheritedGroups } from "#api/concurrency-groups.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { withKstatus } from "#api/kstatus.ts";
 import { annotations, labels } from "#api/labels.ts";
@@ -8,6 +9,7 @@ import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import type { ControllerDeps } from "#controllers/informers.ts";
+import { calledRunOf } from "#controllers/workflow-run/actions/failed-calls.ts";
 import { writeStatus } from "#controllers/workflow-run/status/write.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import type { ResourceClient } from "#kube/resource.ts";
@@ -29,7 +31,7 @@ export function placeholderOf({ metadata, spec }: WorkflowRun, namespace: string
 export const isCopyOf = (archived: WorkflowRun, { metadata, spec }: WorkflowRun): boolean =>
   metadata.annotations?.[annotations.restoredFrom] === archived.metadata.uid && jsonEqual(spec, archived.spec);
 
-/** Gives a placeholder its snapshot, the called runs of the jobs that it keeps, and its status. */
+/** Gives a placeholder its snapshot, the called runs that it keeps or continues, and its status. */
 export async function completePlaceholder(
   { client, clock }: ControllerDeps,
   { snapshot, calledRuns }: ArchiveRecord,
@@ -50,24 +52,33 @@ export async function completePlaceholder(
   async function complete(owner: WorkflowRun, status: WorkflowRunStatus): Promise<WorkflowRun> {
     const jobs = { ...status.jobs };
     for (const [id, job] of Object.entries(jobs)) {
-      const called = calledRuns.find((each) => each.metadata.name === job.workflowRunName);
+      const called = calledRunOf(job, calledRuns);
       if (called === undefined || !hasEnded(called.status?.phase)) continue;
+      const { attempt = 1, opened, workflowRunName } = job;
       // The child gets a new name, because the original may not have been garbage collected yet.
       const built = childWorkflowRun({
         owner,
         job: id,
-        jobAttempt: job.attempt ?? 1,
+        // A retried job needs the name of its own attempt if it cannot continue this child after all.
+        jobAttempt: workflowRunName ? attempt : attempt - 1,
         workflow: "",
         inputs: {},
       }).metadata;
-      const marked = { ...built.annotations, [annotations.restoredFrom]: called.metadata.uid };
+      const marked = {
+        ...built.annotations,
+        ...groupsAnnotation(inheritedGroups(called.metadata)),
+        [annotations.restoredFrom]: called.metadata.uid,
+      };
       const child = await ensure(
         api,
         { metadata: { ...built, annotations: marked }, spec: called.spec },
         (found) => isChildOf(found, owner) && isCopyOf(called, found),
       );
       if (isPlaceholder(child)) await complete(child, inheritedStatus(called));
-      jobs[id] = { ...job, workflowRunName: built.name };
+      jobs[id] =
+        opened?.call && !workflowRunName
+          ? { ...job, opened: { ...opened, call: { ...opened.call, name: built.name } } }
+          : { ...job, workflowRunName: built.name };
     }
     const renamed = {
       ...status,

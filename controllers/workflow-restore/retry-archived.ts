@@ -12,18 +12,20 @@ export function inheritedStatus({ metadata: { uid }, status }: WorkflowRun): Wor
   return { ...rest, restoredFrom: { uid, originalUid: rest.restoredFrom?.originalUid ?? uid } };
 }
 
-/** Applies a Retry to an archived run in memory, with the same rules as for a run in the cluster. */
+/** Applies a Retry or a Skip to an archived run in memory, with the same rules as for a run in the cluster. */
 export function retryArchived(
   action: WorkflowAction,
   archived: WorkflowRun,
   plan: WorkflowPlan | undefined,
   now: number,
+  calledRuns: readonly WorkflowRun[] = [],
 ): { readonly rejection: AppliedAction | undefined; readonly status: WorkflowRunStatus } {
   const run = { ...archived, status: inheritedStatus(archived) };
   const applied = applyActions(restoreWorkflowRun(run.status), [action], {
     run,
     // A summary of the jobs does not show which of them must run again.
     ...(plan && !hasLostJobs(archived) && { plan }),
+    calledRuns,
     now,
   });
   return {

@@ -1,4 +1,5 @@
 import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
+import { reopensRun } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { withKstatus } from "#api/kstatus.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
@@ -25,10 +26,10 @@ import { createGroups } from "./concurrency/groups.ts";
 import { moveEvents } from "./job/move-events.ts";
 import { debounceMs, isRoutine, isWide } from "./pace.ts";
 import { advancing } from "./run/advance.ts";
-import { type ObservedState, planIn, type Source } from "./run/context.ts";
+import { type EarlierWork, type ObservedState, planIn, type Source } from "./run/context.ts";
 import { deprecatedUse } from "./run/deprecated-fields.ts";
 import type { Effect } from "./run/effects.ts";
-import { familyOf, ownerOf, waitsForResume } from "./run/family.ts";
+import { familyOf, ownerOf, retryByCaller, waitsForResume } from "./run/family.ts";
 import { createSources } from "./run/source.ts";
 import { writeStatus } from "./status/write.ts";
 import { createThrottle, type Limiter } from "./throttle.ts";
@@ -86,6 +87,8 @@ export function createWorkflowRunController(
         old.metadata.generation === next.metadata.generation;
       controller.enqueue(keyOf(next), { afterMs: isProgress ? debounceMs : 0 });
       for (const child of family.below(next)) controller.enqueue(keyOf(child));
+      for (const child of informers.workflowRuns.byIndex("owner", next.metadata.uid))
+        if (retryByCaller(next, child)) controller.enqueue(keyOf(child));
     } else if (old?.metadata.uid !== undefined) forget(old.metadata.uid);
   });
   informers.runs.onChange((old, next) => wakeOwner(next ?? old, isRoutine(old, next)));
@@ -218,7 +221,10 @@ export function createWorkflowRunController(
     const { uid } = run.metadata;
     const ownRuns = informers.runs.byIndex("ownerOfUnfinished", uid);
     const ownWorkspaces = informers.workspaces.byIndex("owner", uid);
-    if (hasEnded(run.status?.phase) && !ownRuns.some(needsTermination) && !ownWorkspaces.some(lacksTtl) && !isBusy) {
+    const parent = family.parentOf(run);
+    const isContinued = retryByCaller(parent, run) !== undefined;
+    const isIdle = hasEnded(run.status?.phase) && !isBusy && !isContinued;
+    if (isIdle && !ownRuns.some(needsTermination) && !ownWorkspaces.some(lacksTtl)) {
       forget(uid);
       return undefined;
     }
@@ -231,10 +237,9 @@ export function createWorkflowRunController(
         state.firstSeenTimes.get(metadata.uid) ?? clock.now(),
       ]),
     );
-    const parent = family.parentOf(run);
     const holder = family.holderOf(run);
     const inbox = await actionInbox.read(run);
-    const isRetried = inbox.pending.some(({ spec }) => spec.action === "Retry");
+    const isRetried = isContinued || inbox.pending.some(({ spec }) => reopensRun(spec.action));
     const isFinal = hasEnded(run.status?.phase) && !isRetried;
     const source: Source = isFinal ? { kind: "ended" } : await sources.of(run);
     // A run can have very many finished Runs, and only a Retry needs all of them.
@@ -257,11 +262,22 @@ export function createWorkflowRunController(
       waitingBelow: () => [...family.below(run)].filter(waitsForResume).map(({ metadata }) => metadata.name),
       children: await findChildren(run, ownChildren, namedChildren(run), informers.workflowRuns, workflowRunClient),
       batches: await findChildren(run, ownBatches, namedBatches(run), informers.batches, client.of(batches)),
+      ...(isRetried && { earlierWork: earlierWorkOf(run) }),
       relatives: () => family.relativesOf(run),
       runtimeOf: (name) => informers.runtimes.get(`${run.metadata.namespace}/${name}`),
       hasContainers: settings.hasContainers,
       refused: state.refused,
       firstSeenTimes: state.firstSeenTimes,
+    };
+  }
+
+  function earlierWorkOf(run: WorkflowRun): EarlierWork {
+    const calledRuns = family.calledBy(run);
+    const uids = [run, ...calledRuns].map(({ metadata }) => metadata.uid);
+    return {
+      calledRuns,
+      batches: uids.flatMap((uid) => informers.batches.byIndex("owner", uid)),
+      jobWorkspaces: uids.flatMap((uid) => informers.workspaces.byIndex("owner", uid)),
     };
   }
 

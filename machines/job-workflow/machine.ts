@@ -44,8 +44,8 @@ export type JobWorkflowEvent =
   | { type: "INPUTS_RESOLVED"; now: number }
   /** The Runtime of a job with `batch` does not exist. */
   | { type: "RUNTIME_MISSING"; message: string }
-  /** A slot is free. The event names the child to create. */
-  | ({ type: "DUE"; now: number } & ChildName)
+  /** A slot is free. The event names the child. `startTime` is set if the job continues an existing WorkflowRun. */
+  | ({ type: "DUE"; startTime?: string; now: number } & ChildName)
   /** The child exists. */
   | ({ type: "CHILD_SEEN" } & ChildProgress)
   | ({ type: "CHILD_SUCCEEDED" } & updates.End)
@@ -78,9 +78,9 @@ const nameIn = (child: ChildName): ChildName =>
   "batchName" in child ? { batchName: child.batchName } : { workflowRunName: child.workflowRunName };
 
 /** Records which child is to be created. */
-function order(fields: updates.JobFields, child: ChildName): updates.JobFields {
+function order(fields: updates.JobFields, child: ChildName & { startTime?: string }): updates.JobFields {
   const { reason: _reason, message: _message, nextAttemptTime: _time, ...rest } = fields;
-  return { ...rest, ...nameIn(child) };
+  return { ...updates.withStart(rest, child), ...nameIn(child) };
 }
 
 /** Records a new name for the child, because the previous name was taken. */
@@ -119,6 +119,8 @@ export const jobWorkflowMachine = setup({
     ...queueGuards,
     /** `retry` allows another attempt for every failure in the child, and the work was not rejected, stopped or replaced. */
     hasAttemptsLeft: ({ context }, end: updates.RetryFacts) => hasAttemptsLeft(context.status, end),
+    /** A Retry has kept the job's WorkflowRun, which still exists and has the inputs that the job would pass now. */
+    continuesCall: (_, { startTime }: { startTime?: string; now: number }) => startTime !== undefined,
     /** The status already reports the missing Runtime. */
     isAlreadyReported: ({ context }) => context.status.reason === "RuntimeNotFound",
     /** The child is not recorded as existing yet, or its reason for waiting has changed. */
@@ -165,13 +167,23 @@ export const jobWorkflowMachine = setup({
             meta: { writer: "controller", reason: "RuntimeNotFound" },
           },
         ],
-        DUE: {
-          target: "Running",
-          actions: [write(order), "createChild"],
-          description:
-            "The job has a free slot under spec.parallelism. The controller records the name of the child and then creates it. After a Retry of its failed items, the job names its previous Batch, which begins another attempt.",
-          meta: { writer: "controller" },
-        },
+        DUE: [
+          {
+            guard: { type: "continuesCall", params: ({ event }) => event },
+            target: "Running",
+            actions: write(order),
+            description:
+              "The job has a free slot, and names its previous WorkflowRun. That run begins another attempt, and keeps its successful jobs.",
+            meta: { writer: "controller" },
+          },
+          {
+            target: "Running",
+            actions: [write(order), "createChild"],
+            description:
+              "The job has a free slot under spec.parallelism. The controller records the name of the child and then creates it. After a Retry of its failed items, the job names its previous Batch, which begins another attempt.",
+            meta: { writer: "controller" },
+          },
+        ],
       },
     },
     Running: {

@@ -47,7 +47,9 @@ export type CommonJobEvent =
   | ({ type: "IF_EVALUATED" } & JobIf)
   /** An expression or artifact that the job needs has no value, or the job was displaced in its concurrency group. */
   | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number }
-  /** A Retry WorkflowAction has selected the job. */
+  /** A Skip WorkflowAction has selected the job, and has reopened it in the same status write. */
+  | ({ type: "SKIP_REQUESTED" } & updates.Skipping)
+  /** A Retry or Skip WorkflowAction has selected the job. */
   | ({ type: "RETRY_REQUESTED" } & updates.Reopening);
 
 /** The events of a job that occupies a slot. */
@@ -147,6 +149,12 @@ export const failsByIf = {
 
 /** The first transitions of Waiting. */
 export const awaitsNeeds = {
+  SKIP_REQUESTED: {
+    target: "Skipped",
+    actions: write(updates.skipByUser),
+    description: "A user skipped the job after it had failed. Its dependents continue as if it had succeeded.",
+    meta: { writer: "controller", reason: "SkippedByUser" },
+  },
   CANCEL: skipsWaiting,
   NEEDS_SEEN: [
     {
@@ -180,13 +188,13 @@ export const awaitsSlot = {
 
 /** The parent state of a job's terminal phases. */
 export const finished = {
-  description: "The job has finished. Only a Retry WorkflowAction reopens it.",
+  description: "The job has finished. Only a Retry or Skip WorkflowAction reopens it.",
   on: {
     RETRY_REQUESTED: {
       target: "Waiting",
       actions: write(updates.reopen),
       description:
-        "A Retry WorkflowAction selected the job. The attempt moves to the job's history, and the next attempt starts with new steps. With `fromFailedStep`, the job keeps its workspace and the steps before the failed step.",
+        "A Retry or Skip WorkflowAction selected the job. The attempt moves to the job's history, and the next attempt starts with new steps. With `fromFailedStep`, the job keeps its workspace and the steps before the failed step.",
       meta: { writer: "controller", reopens: true },
     },
   },

@@ -106,6 +106,8 @@ export interface Reopening {
   readonly matrixAttempt?: number;
   /** Set if the job continues its Batch, instead of creating a new one. */
   readonly batch?: NonNullable<JobFields["opened"]>["batch"];
+  /** Set if the job continues its child WorkflowRun, instead of creating a new one. */
+  readonly call?: NonNullable<JobFields["opened"]>["call"];
   /** Set if the job continues from its failed step. */
   readonly continuation?: Continuation | undefined;
 }
@@ -119,13 +121,14 @@ export interface Continuation {
 /** Resets a finished job for a retried run, and keeps the history of its attempts. A job that never started adds no history. */
 export function reopen(
   fields: JobFields,
-  { endedAs, runAttempt, matrixAttempt, batch, continuation }: Reopening,
+  { endedAs, runAttempt, matrixAttempt, batch, call, continuation }: Reopening,
 ): JobFields {
   const { attempt, matrix, former, artifacts } = fields;
   const opened = {
     runAttempt,
     attempt: Math.max((attempt ?? 0) + 1, matrixAttempt ?? 0),
     ...(batch && { batch }),
+    ...(call && { call }),
     ...(continuation && { workspace: continuation.workspace }),
   };
   const history = attemptsOf(fields, endedAs);
@@ -137,6 +140,16 @@ export function reopen(
     ...(former !== undefined && { former }),
     ...(matrix !== undefined && { matrix }),
   };
+}
+
+export interface Skipping extends Pick<End, "outputs" | "now"> {
+  readonly user?: string | undefined;
+  readonly message: string;
+}
+
+/** Ends a reopened job without running it. Its only outputs are the values that the user has supplied. */
+export function skipByUser(fields: JobFields, { user, ...end }: Skipping): JobFields {
+  return close({ ...fields, ...(user && { skippedBy: user }) }, { ...end, reason: "SkippedByUser", continued: true });
 }
 
 /** Returns the attempts of a finished job, including the last attempt. */

@@ -1,6 +1,6 @@
 /** The facts from which the WorkflowAction statechart decides, and the messages with which it explains a rejection. */
 import type { Cause } from "#api/causes.ts";
-import { workflowActionVerbs } from "#api/kinds/workflow-action.ts";
+import { reopensRun, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 
 /** `name` and `phase` always describe the WorkflowRun. `now` is milliseconds since the epoch. */
@@ -76,11 +76,25 @@ interface RetryOptions extends About {
   readonly restartSuccessful: boolean;
 }
 
-export interface Retry extends RetryOptions {
+/** The run that a Retry or a Skip would reopen. */
+export interface LastAttempt extends About {
   readonly phase: WorkflowRunStatus["phase"];
   readonly parent?: string | undefined;
   readonly hasJobs: boolean;
   readonly hasWorkflow: boolean;
+}
+
+export interface Retry extends RetryOptions, LastAttempt {}
+
+export interface Skip extends LastAttempt, Pick<Rerun, "selector" | "missingArtifact"> {
+  /** The failed or cancelled jobs that the selector matches. */
+  readonly jobIds: readonly string[];
+  /** A selected job that depends on another selected job. */
+  readonly dependent?: string | undefined;
+  /** A gate in or before a selected job, at any depth, that was not approved or that has outputs. */
+  readonly gate?: string | undefined;
+  /** Describes the error in the supplied outputs. */
+  readonly invalidOutputs?: string | undefined;
 }
 
 export interface Rerun extends RetryOptions {
@@ -99,7 +113,10 @@ export function whyNotFound(target: Target): string | undefined {
   const { name, uid, wantedUid, deletionTimestamp, verb, hasArchive, hasRecreated } = target;
   if (hasRecreated && uid !== wantedUid)
     return `WorkflowRun ${name} was deleted after it was recreated from the archive`;
-  const advice = hasArchive && verb === "Retry" ? "; to retry an archived run, set workflowRef.uid" : "";
+  const advice =
+    hasArchive && reopensRun(verb)
+      ? `; to ${verb === "Skip" ? "continue" : "retry"} an archived run, set workflowRef.uid`
+      : "";
   if (uid === undefined) return `there is no WorkflowRun ${name} in this namespace${advice}`;
   if (wantedUid !== "" && wantedUid !== uid) {
     return `WorkflowRun ${name} has UID ${uid}, not ${wantedUid}; omit workflowRef.uid to select the WorkflowRun by name only`;
@@ -108,7 +125,7 @@ export function whyNotFound(target: Target): string | undefined {
 }
 
 export const mayBeArchived = ({ verb, wantedUid, hasArchive, hasRecreated }: Target): boolean =>
-  verb === "Retry" && wantedUid !== "" && hasArchive && !hasRecreated;
+  reopensRun(verb) && wantedUid !== "" && hasArchive && !hasRecreated;
 
 export const notArchived = ({ name, wantedUid }: Archived): string =>
   `there is no WorkflowRun ${name} with UID ${wantedUid} in this namespace or its archive`;
@@ -179,13 +196,13 @@ function hint({ heldBy, waitingBelow: below, phase }: Resume): string {
 export const nested = ({ name, parent }: Retry): string =>
   `WorkflowRun ${name} was started by a job of WorkflowRun ${parent}; retry the parent instead`;
 
-export const notEnded = ({ name }: Retry): string =>
+export const notEnded = ({ name }: LastAttempt): string =>
   `WorkflowRun ${name} has not ended; wait for it to finish, or stop it first`;
 
 export const succeeded = ({ name }: Retry): string =>
   `WorkflowRun ${name} has succeeded; to rerun jobs, set restartSuccessful and nodeFieldSelector`;
 
-export const noGraph = ({ name, hasJobs }: Retry): string =>
+export const noGraph = ({ name, hasJobs }: LastAttempt): string =>
   hasJobs
     ? `the saved copy of the Workflow for WorkflowRun ${name} no longer exists; create a new WorkflowRun`
     : `WorkflowRun ${name} never started; create a new WorkflowRun`;
@@ -200,9 +217,25 @@ export function noJob({ name, selector, restartSuccessful }: Rerun): string {
   return `the selector ${selector} matches no job of WorkflowRun ${name} that failed, was cancelled or never ran; ${advice}`;
 }
 
-export const noArtifact = ({ missingArtifact }: Rerun): string | undefined => missingArtifact;
+export const noArtifact = ({ missingArtifact }: Rerun | Skip): string | undefined => missingArtifact;
 
 export const tooLarge = ({ name }: Rerun): string =>
   `these inputs would make the status of WorkflowRun ${name} too large; pass long values as artifacts, or use fewer matrix instances`;
 
 export const notContinued = ({ cannotContinue }: Rerun): string | undefined => cannotContinue;
+
+export const nestedSkip = ({ name, parent }: Skip): string =>
+  `WorkflowRun ${name} was started by a job of WorkflowRun ${parent}; skip the calling job in the top-level run instead`;
+
+export const noFailedJob = ({ name, selector }: Skip): string =>
+  selector.trim() === ""
+    ? "no job is selected; set spec.skip.nodeFieldSelector"
+    : `the selector ${selector} matches no job of WorkflowRun ${name} that failed or was stopped`;
+
+export const dependentSkip = ({ dependent }: Skip): string =>
+  `job ${dependent} depends on another selected job, so it must run again; skip only the earlier job`;
+
+export const gateInTheWay = ({ gate }: Skip): string =>
+  `a Skip cannot pass gate ${gate}, because the gate was not approved or has outputs`;
+
+export const badOutputs = ({ invalidOutputs }: Skip): string | undefined => invalidOutputs;

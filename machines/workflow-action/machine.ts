@@ -1,7 +1,7 @@
 import { setup } from "xstate";
 import type { Cause } from "#api/causes.ts";
 import { setCondition } from "#api/conditions.ts";
-import { WorkflowActionStatus, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
+import { reopensRun, WorkflowActionStatus, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import type { Reason } from "#api/reasons.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { timestamp } from "#util/time.ts";
@@ -20,6 +20,8 @@ export const actionFailureReasons = [
   "ApprovalDenied",
   "NothingToStop",
   "NothingToRetry",
+  "NothingToSkip",
+  "CannotSkipJob",
   "InvalidNodeFieldSelector",
   "InvalidOutputParameters",
   "InvalidInputs",
@@ -57,6 +59,8 @@ export type WorkflowActionEvent =
   | { type: "INPUTS_INVALID"; message: string; now: number }
   /** The jobs that a Retry would run again. */
   | ({ type: "RETRY_PLANNED" } & facts.Rerun)
+  /** The jobs that a Skip selects, and what prevents skipping them. */
+  | ({ type: "SKIP_PLANNED" } & facts.Skip)
   /** The archived run exists in the cluster again, with this UID. */
   | { type: "RUN_RECREATED"; name: string; uid: string; now: number }
   /** The API server rejected the archived run or one of its children. */
@@ -123,7 +127,7 @@ function reject<Facts extends { readonly now: number }>(
 export const workflowActionMachine = setup({
   types: {} as StoredTypes<ActionFields, WorkflowActionEvent>,
   guards: {
-    /** No run has that name, the run has a different UID, or the run is being deleted. A Retry with a UID looks in the archive instead. */
+    /** No run has that name, the run has a different UID, or the run is being deleted. A Retry or a Skip with a UID looks in the archive instead. */
     runNotFound: (_, target: facts.Target) => facts.whyNotFound(target) !== undefined && !facts.mayBeArchived(target),
     /** The status does not report the outage yet. */
     outageIsNew: ({ context }) => context.status.reason !== "ArchiveUnavailable",
@@ -135,17 +139,17 @@ export const workflowActionMachine = setup({
     noRunRecorded: ({ context }) => context.status.resultingWorkflow === undefined,
     /** This release does not implement spec.action. */
     actionIsUnknown: (_, { verb }: facts.Request) => !workflowActionVerbs.some((each) => each === verb),
-    /** The run has ended, and the action is not a Retry. */
-    runEndedAndNotRetry: (_, { verb, phase }: facts.Request) => verb !== "Retry" && hasEnded(phase),
+    /** The run has ended, and the action is not a Retry or a Skip. */
+    runEndedAndStaysClosed: (_, { verb, phase }: facts.Request) => !reopensRun(verb) && hasEnded(phase),
     /** A job of another run started this run. */
-    runIsNested: (_, { parent }: facts.Retry) => parent !== undefined,
+    runIsNested: (_, { parent }: facts.LastAttempt) => parent !== undefined,
     /** The run has neither succeeded nor failed. */
-    runHasNotEnded: (_, { phase }: facts.Retry) => !hasEnded(phase),
+    runHasNotEnded: (_, { phase }: facts.LastAttempt) => !hasEnded(phase),
     /** The run succeeded, and the Retry does not set both restartSuccessful and a selector. */
     succeededAndNoRestart: (_, { phase, restartSuccessful, selector }: facts.Retry) =>
       phase === "Succeeded" && !(restartSuccessful && selector !== ""),
     /** The run never started, or the saved copy of its Workflow was deleted. */
-    runHasNoJobGraph: (_, { hasJobs, hasWorkflow }: facts.Retry) => !hasJobs || !hasWorkflow,
+    runHasNoJobGraph: (_, { hasJobs, hasWorkflow }: facts.LastAttempt) => !hasJobs || !hasWorkflow,
     /** The request has a selector, which matches no waiting gate. */
     selectorMatchesNoGate: (_, { selector, matching }: facts.Gates) => selector !== "" && matching.length === 0,
     /** The run is not suspended, and no gate is waiting. */
@@ -159,9 +163,17 @@ export const workflowActionMachine = setup({
     nothingWouldRerun: (_, { jobIds, changedInputs, outputsUseChangedInputs }: facts.Rerun) =>
       jobIds.length === 0 && !(changedInputs.length > 0 && outputsUseChangedInputs),
     /** A job that would run needs an artifact that no longer exists, or was never produced. */
-    anArtifactIsMissing: (_, { missingArtifact }: facts.Rerun) => missingArtifact !== undefined,
-    /** The Retry sets `fromFailedStep`, but a job has lost its files, has cleaned up, calls a Workflow, or has outdated results. */
+    anArtifactIsMissing: (_, { missingArtifact }: facts.Rerun | facts.Skip) => missingArtifact !== undefined,
+    /** The Retry sets `fromFailedStep`, but a job has lost its files, has cleaned up, or has outdated results. */
     aJobCannotContinue: (_, { cannotContinue }: facts.Rerun) => cannotContinue !== undefined,
+    /** The Skip selects no job that failed or was stopped. */
+    noFailedJobSelected: (_, { jobIds }: facts.Skip) => jobIds.length === 0,
+    /** A selected job needs another selected job, directly or indirectly. */
+    selectsADependent: (_, { dependent }: facts.Skip) => dependent !== undefined,
+    /** A selected job, or a failed job before it, has a gate that was not approved or that has outputs, at any depth. */
+    wouldPassAGate: (_, { gate }: facts.Skip) => gate !== undefined,
+    /** A supplied output is undeclared or too large, or a job that is not a matrix instance lacks an output. */
+    aJobOutputIsInvalid: (_, { invalidOutputs }: facts.Skip) => invalidOutputs !== undefined,
     /** Changed inputs would make the run's status grow beyond its limit. */
     inputsAreTooLarge: (_, { changedInputs, addedBytes, freeBytes }: facts.Rerun) =>
       changedInputs.length > 0 && addedBytes > Math.max(freeBytes, 0),
@@ -214,10 +226,10 @@ export const workflowActionMachine = setup({
             meta: { writer: "controller", reason: "UnsupportedAction" },
           },
           {
-            guard: { type: "runEndedAndNotRetry", params: ({ event }) => event },
+            guard: { type: "runEndedAndStaysClosed", params: ({ event }) => event },
             target: "Failed",
             actions: reject("WorkflowCompleted", facts.runEnded),
-            description: "Only a Retry applies to a run that has ended.",
+            description: "Only a Retry or a Skip applies to a run that has ended.",
             meta: { writer: "controller", reason: "WorkflowCompleted" },
           },
         ],
@@ -328,6 +340,64 @@ export const workflowActionMachine = setup({
             actions: reject("InvalidInputs", facts.tooLarge),
             description: "The new inputs do not fit in the run's status.",
             meta: { writer: "controller", reason: "InvalidInputs" },
+          },
+        ],
+        SKIP_PLANNED: [
+          {
+            guard: { type: "runIsNested", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("NothingToSkip", facts.nestedSkip),
+            description: "Only the jobs of a top-level run can be skipped.",
+            meta: { writer: "controller", reason: "NothingToSkip" },
+          },
+          {
+            guard: { type: "runHasNotEnded", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("WorkflowNotCompleted", facts.notEnded),
+            description: "A job can be skipped only after its run has ended.",
+            meta: { writer: "controller", reason: "WorkflowNotCompleted" },
+          },
+          {
+            guard: { type: "runHasNoJobGraph", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("NothingToSkip", facts.noGraph),
+            description: "The jobs of the run are not known, so none can be skipped.",
+            meta: { writer: "controller", reason: "NothingToSkip" },
+          },
+          {
+            guard: { type: "noFailedJobSelected", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("NothingToSkip", facts.noFailedJob),
+            description: "The selector matches no job to skip.",
+            meta: { writer: "controller", reason: "NothingToSkip" },
+          },
+          {
+            guard: { type: "selectsADependent", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("CannotSkipJob", facts.dependentSkip),
+            description: "The dependents of a skipped job must run again.",
+            meta: { writer: "controller", reason: "CannotSkipJob" },
+          },
+          {
+            guard: { type: "wouldPassAGate", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("CannotSkipJob", facts.gateInTheWay),
+            description: "A Skip never replaces an approval.",
+            meta: { writer: "controller", reason: "CannotSkipJob" },
+          },
+          {
+            guard: { type: "aJobOutputIsInvalid", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("InvalidOutputParameters", facts.badOutputs),
+            description: "A job cannot accept the supplied outputs.",
+            meta: { writer: "controller", reason: "InvalidOutputParameters" },
+          },
+          {
+            guard: { type: "anArtifactIsMissing", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("ArtifactMissing", facts.noArtifact),
+            description: "A dependent job cannot run without an artifact.",
+            meta: { writer: "controller", reason: "ArtifactMissing" },
           },
         ],
         RUN_RECREATED: {

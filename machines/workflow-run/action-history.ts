@@ -16,7 +16,7 @@ export function addToActionHistory(fields: Fields, entry: ActionHistoryEntry): F
   return {
     ...fields,
     actionHistory: [...kept, entry],
-    ...(entry.changedInputs && { inputsChangedBy: withAuthor(inputsChangedBy, entry.user) }),
+    ...((entry.changedInputs || entry.suppliedOutputs) && { inputsChangedBy: withAuthor(inputsChangedBy, entry.user) }),
   };
 }
 

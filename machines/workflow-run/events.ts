@@ -54,10 +54,11 @@ export type WorkflowRunEvent =
   | { type: "SPEC_RESUME"; now: number }
   /**
    * A finished run is retried. `jobs` includes a new attempt of each job that reruns. `inputs` is set if the inputs changed.
-   * `suspend` and `shutdown` are the current values in the spec.
+   * `suspend` and `shutdown` are the current values in the spec. `rootAttempt` is set if a child run follows a Retry of its caller.
    */
   | {
       type: "RETRY";
+      rootAttempt?: number;
       jobs: Record<string, JobStatus>;
       inputs?: Record<string, unknown>;
       displayName?: string;

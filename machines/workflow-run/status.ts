@@ -204,6 +204,7 @@ export function followSpec(
 export function retry(
   fields: WorkflowRunFields,
   again: {
+    rootAttempt?: number;
     jobs: Jobs;
     inputs?: Record<string, unknown>;
     displayName?: string;
@@ -230,6 +231,7 @@ export function retry(
     ...(inputs !== undefined && { inputs }),
     ...(displayName !== undefined && { displayName: clip(displayName, 256) }),
     ...(trigger && { trigger }),
+    ...(again.rootAttempt && { rootAttempt: again.rootAttempt }),
     attempt: (fields.attempt ?? 1) + 1,
     startTime: timestamp(now),
     jobs,

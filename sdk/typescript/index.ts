@@ -105,7 +105,13 @@ export type { SessionSnapshots, SnapshotClient, SnapshotOptions } from "#sdk/ses
 export type { SessionTimeout } from "#sdk/sessions/timeout.ts";
 export type { RunOptions, TaskClient } from "#sdk/tasks/client.ts";
 export { TaskFailedError, type TaskSpec } from "#sdk/tasks/task.ts";
-export type { ActionOptions, ResumeOptions, RetryOptions, StopOptions } from "#sdk/workflows/action-client.ts";
+export type {
+  ActionOptions,
+  ResumeOptions,
+  RetryOptions,
+  SkipOptions,
+  StopOptions,
+} from "#sdk/workflows/action-client.ts";
 export { ActionError } from "#sdk/workflows/action-request.ts";
 export type { StepLogLine, WorkflowClient, WorkflowSettings } from "#sdk/workflows/client.ts";
 export { WorkflowFailedError } from "#sdk/workflows/info.ts";

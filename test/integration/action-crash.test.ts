@@ -171,7 +171,7 @@ test("old completed actions are collected, even if the controller dies while col
     const { plane, answers, ask, stop } = await world();
     const before = new Life(plane, undefined, 10);
     await ask("a", "Suspend");
-    await ask("b", "Skip");
+    await ask("b", "Rewind");
     await plane.until(() => answers.size === 2);
     await plane.elapse(100);
     before.end();

@@ -126,7 +126,7 @@ test("no action waits for more than a few seconds after a restart", async () => 
 test("a new TTL applies to existing actions, and 1,000 expired actions are deleted within a minute of a restart", async () => {
   const before = new Life(plane);
   await begin();
-  for (let index = 0; index < 1000; index++) await ask(`n${index}`, "Skip");
+  for (let index = 0; index < 1000; index++) await ask(`n${index}`, "Rewind");
   await plane.until(async () => (await phaseOf("n999")) === "Failed" && (await phaseOf("n0")) === "Failed");
   await plane.elapse(60_000);
   before.end();

@@ -395,12 +395,12 @@ const gates = { nodeFieldSelector: "type=Gate" };
 
 const workflowActionCases: Record<string, RuleCase> = {
   "an action alone": action({ action: "Suspend" }),
-  "an action that may come later": action({ action: "Skip" }),
+  "an action that may come later": action({ action: "Rewind" }),
   "an action that pins its target": action({ action: "Stop", workflowRef: { name: "ci", uid: "u" } }),
   "an action for nobody": action({ action: "Stop", workflowRef: {} }, by("spec.workflowRef.name", /Required value/)),
   "an action in small letters": action(
     { action: "resume" },
-    by("spec.action", /action must begin with a capital letter: Suspend, Resume, Stop, Terminate or Retry/),
+    by("spec.action", /action must begin with a capital letter: Suspend, Resume, Stop, Terminate, Retry or Skip/),
   ),
   "an action that is no word": action({ action: "stop it" }, by("spec.action", /should match/)),
   "a Resume of gates with outputs": action({ action: "Resume", resume: { ...gates, outputParameters: { ok: "yes" } } }),
@@ -420,6 +420,15 @@ const workflowActionCases: Record<string, RuleCase> = {
   "parameters of Retry for a Terminate": action(
     { action: "Terminate", retry: {} },
     by("spec.retry", /retry is only valid when action is Retry/),
+  ),
+  "parameters of Skip for a Retry": action(
+    { action: "Retry", skip: { nodeFieldSelector: "job=a" } },
+    by("spec.skip", /skip is only valid when action is Skip/),
+  ),
+  "a Skip that selects another job": action(
+    { action: "Skip", skip: { nodeFieldSelector: "job=b" } },
+    by("spec.skip", /skip cannot be changed/),
+    { action: "Skip", skip: { nodeFieldSelector: "job=a" } },
   ),
   "two blocks of parameters": action(
     { action: "Stop", stop: {}, resume: {} },

@@ -34,22 +34,26 @@ ci:
             sim output id "\${{ run.uid }}"
             sim exits "\${{ inputs.code }}"
     last: {uses: lint, needs: [test]}
+each:
+  jobs:
+    item: {uses: ci, with: {code: "\${{ matrix.code }}"}, strategy: {fail-fast: false, matrix: {code: [0, 1]}}}
+    report: {runs-on: bash, needs: [item], steps: [{name: s, run: sim exits 0}]}
 `);
 const metadata = { name: "nightly", namespace };
 const fixed = { inputs: { code: "0" } };
 const other = { jobs: { other: { "runs-on": "bash", steps: [{ name: "s", run: "sim exits 1" }] } } };
 
 /** The job `test` has failed, and the run and its Workflows have left the cluster. */
-async function archivedFailure() {
+async function archivedFailure(workflow = "ci") {
   const archive = new SimArchive();
   const calm = await calmWorld({ replicas: 1, artifactStore: storeIn(claimName) }, 100, archive);
   const { world } = calm;
   await createClaim(new Person(world, "test"));
-  for (const name of ["lint", "ci"])
+  for (const name of Object.keys(templates))
     await world.user.of(workflows).create({ metadata: { name, namespace }, spec: templates[name] });
-  const original = await world.user.of(workflowRuns).create({ metadata, spec: { workflowRef: { name: "ci" } } });
+  const original = await world.user.of(workflowRuns).create({ metadata, spec: { workflowRef: { name: workflow } } });
   await calm.elapse(30_000);
-  for (const name of ["lint", "ci"]) await world.user.of(workflows).delete({ name, namespace });
+  for (const name of Object.keys(templates)) await world.user.of(workflows).delete({ name, namespace });
   expect(world.objects(workflowRuns)).toEqual([]);
   const started: (string | undefined)[] = [];
   world.addRules({
@@ -91,6 +95,24 @@ test("two simultaneous Retries recreate one run, which keeps its successful jobs
   expect(t.started).toEqual(["test", "check"]);
   const called = t.world.object(workflowRuns, t.live()?.status?.jobs?.call?.workflowRunName ?? "");
   expect(called?.status).toMatchObject({ phase: "Succeeded", jobs: { check: { artifacts: { report: {} } } } });
+});
+
+test("after the sweep, a Retry repeats only the failed job of a call, and a Skip continues after the call", async () => {
+  using t = await archivedFailure("each");
+  await t.elapse(140_000);
+  const retried = await t.retry({ retry: {} });
+  await t.elapse(3000);
+  const workflowRef = retried()?.resultingWorkflow ?? expect.unreachable();
+  const called = t.world.object(workflowRuns, t.live()?.status?.jobs?.["item.1"]?.workflowRunName ?? "");
+  // The step has an exit code, so it has received the artifact of the kept job.
+  expect(called?.status?.jobs?.test).toMatchObject({ attempt: 2, steps: [{ exitCode: 1 }] });
+  await t.elapse(30_000);
+  expect(t.live()).toBeUndefined();
+  const spec = { action: "Skip", workflowRef, skip: { nodeFieldSelector: "name=item.1" } };
+  await t.world.user.of(workflowActions).create({ metadata, spec });
+  await t.elapse(3000);
+  expect(t.live()?.status).toMatchObject({ phase: "Succeeded", attempt: 3 });
+  expect(t.started).toEqual(["test", "report"]);
 });
 
 test("a restored run can be retried again, and its data is swept only after its last record is deleted", async () => {

@@ -1,6 +1,6 @@
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { Program } from "./generator/program.ts";
-import type { RetrySpec } from "./generator/retry.ts";
+import type { RetrySpec, SkipSpec } from "./generator/retry.ts";
 
 /** A program, and everything that its users do. */
 export interface Scenario {
@@ -12,6 +12,8 @@ export interface Scenario {
 export interface Attempt {
   /** The options of the Retry that starts this attempt. */
   readonly retry?: RetrySpec;
+  /** Set if a Skip starts this attempt instead. */
+  readonly skip?: SkipSpec;
   /** In order of time, which counts from the start of the attempt. Actions after its end are dropped. */
   readonly actions?: readonly TimedAction[];
   /** When the shared Pods are deleted gracefully, so that their jobs move. */
@@ -32,10 +34,10 @@ export const answerAfterMs = 3000;
 export const requester = { username: "alice", groups: ["release"] };
 
 /** Builds the WorkflowActions that an attempt sends to the run with the given name. */
-export function actionsOf({ retry = {}, answers }: Attempt, name: string) {
+export function actionsOf({ retry = {}, skip, answers }: Attempt, name: string) {
   const common = { workflowRef: { name }, requester };
   return {
-    retry: (): WorkflowActionSpec => ({ ...common, action: "Retry", retry }),
+    retry: (): WorkflowActionSpec => ({ ...common, ...(skip ? { action: "Skip", skip } : { action: "Retry", retry }) }),
     timed: ({ action }: TimedAction): WorkflowActionSpec => ({ ...common, action }),
     answer(job: string, gate: string): WorkflowActionSpec {
       const nodeFieldSelector = `name=${job}/${gate}`;

@@ -44,6 +44,7 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
       workflow: name,
       with: values,
       ...(artifacts.size > 0 && { artifacts }),
+      ...(used.kind === "plan" && { plan: used.plan }),
       ...(isGated && { hasGate: true }),
     },
     errors: [...useErrors(used, under(path, "uses")), ...errors, ...artifactErrors],

@@ -1,7 +1,7 @@
 {{- if include "kruntimes.hasControlPlane" . }}
 {{- if .Values.policies.workflowActionVerbs }}
 {{- $name := printf "%s-workflowactions-verbs" (include "kruntimes.fullname" .) }}
-# To create a WorkflowAction, a user needs the matching verb on the WorkflowRun: suspend, resume, stop, terminate or retry.
+# To create a WorkflowAction, a user needs the matching verb on the WorkflowRun: suspend, resume, stop, terminate, retry or skip.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,4 +1,4 @@
-import type { WorkflowAction, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
+import { reopensRun, type WorkflowAction, type WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { ActionHistoryEntry, AppliedAction } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { rejectionOf } from "#controllers/workflow-action/index.ts";
@@ -11,6 +11,7 @@ import { requestObservers } from "./observe-request.ts";
 import { type ActionRequest, type ActionTarget, type Applied, requestOf } from "./request.ts";
 import { resume } from "./resume.ts";
 import { retry } from "./retry.ts";
+import { skip } from "./skip.ts";
 import { stop } from "./stop.ts";
 import { suspend } from "./suspend.ts";
 
@@ -34,6 +35,7 @@ const verbs: Readonly<Record<WorkflowActionVerb, (request: ActionRequest) => App
   Stop: stop,
   Terminate: stop,
   Retry: retry,
+  Skip: skip,
 };
 
 /**
@@ -55,7 +57,7 @@ export function applyActions(
     // Actions stay in order, so the later actions wait too.
     if (target.isGraphUnavailable && needsGraph(action, current)) break;
     // An end must be stored and reported before another attempt reverses it.
-    if (action.spec.action === "Retry" && current.hasTag("terminal") && !hasEnded(target.run.status?.phase)) break;
+    if (reopensRun(action.spec.action) && current.hasTag("terminal") && !hasEnded(target.run.status?.phase)) break;
     const request = requestOf(action, target, current);
     const subject = { uid: action.metadata.uid, name: action.metadata.name, action: action.spec.action };
     const rejection = rejectionOf(requestObservers, request);
@@ -93,9 +95,8 @@ export function recordActions(
   return step(workflowRunMachine, snapshot, { type: "RECORD_ACTIONS", records: results, history }).snapshot;
 }
 
-function historyEntry({ action, rerun, now }: ActionRequest, { snapshot, gates = [] }: Applied): ActionHistoryEntry {
+function historyEntry({ action, now }: ActionRequest, { snapshot, gates = [], history }: Applied): ActionHistoryEntry {
   const { requester } = action.spec;
-  const planned = rerun();
   return {
     name: action.metadata.name,
     action: action.spec.action,
@@ -103,14 +104,13 @@ function historyEntry({ action, rerun, now }: ActionRequest, { snapshot, gates =
     at: timestamp(now),
     attempt: snapshot.context.status.attempt ?? 1,
     ...(gates.length > 0 && { gates: clip(listOf(gates.map(({ node }) => node.name)), 512) }),
-    ...(planned?.ok && planned.changed.size > 0 && { changedInputs: true }),
-    ...(planned?.ok && (planned.fromStep?.continuations.size ?? 0) > 0 && { fromFailedStep: true }),
+    ...history,
   };
 }
 
-/** Actions on gates and Retry actions cannot be evaluated without the graph. */
+/** Actions on gates, Retries and Skips cannot be evaluated without the graph. */
 function needsGraph({ spec }: WorkflowAction, { context }: WorkflowRunSnapshot): boolean {
-  if (spec.action === "Retry") return true;
+  if (reopensRun(spec.action)) return true;
   const hasGates = Object.values(context.status.jobs ?? {}).some(({ phase }) => phase === "Suspended");
   return hasGates && (spec.action === "Resume" || (spec.stop?.nodeFieldSelector ?? "") !== "");
 }

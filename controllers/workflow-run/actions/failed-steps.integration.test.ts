@@ -114,9 +114,19 @@ test("a step that a Stop has excluded does not count as done", async () => {
   await expectRejection('the condition of step "publish"');
 });
 
-test("the Retry is rejected for a job that calls a Workflow", async () => {
-  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs: { b: runbook } } });
-  await world.run("ci", { a: { uses: "inner" } });
-  await world.finish((await jobStatus())?.workflowRunName ?? "", "b", "reboot", "Failed");
-  await expectRejection("it calls a Workflow");
+test("a job in a called Workflow continues from its failed step, until its files are lost", async () => {
+  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs: { a: runbook } } });
+  await world.run("ci", { call: { uses: "inner" } });
+  const child = (await world.status("ci")).jobs?.call?.workflowRunName ?? "";
+  await setWorkspace("Bound");
+  await world.finish(child, "a", "reboot");
+  await world.finish(child, "a", "check", "Failed");
+  expect((await retry()).message).toContain("the run continues from call/a/check");
+  expect((await world.status(child)).jobs?.a?.steps).toMatchObject([{ phase: "Succeeded" }, { phase: "Running" }]);
+  await world.finish(child, "a", "check", "Failed");
+  await setWorkspace("Lost");
+  expect(await retry()).toMatchObject({
+    reason: "CannotContinueJob",
+    message: expect.stringContaining('in the Workflow of job "call", job "a" cannot'),
+  });
 });

@@ -1,10 +1,12 @@
 /** Selects the jobs that continue from their failed step in a Retry, and the steps that they keep. */
+
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Continuation } from "#machines/job/status.ts";
 import { newStep } from "#machines/step/machine.ts";
 import { isBad } from "#machines/work/derive.ts";
 import { whyNotReusable } from "#workflows/child-workspace.ts";
+import { instanceKey } from "#workflows/matrix.ts";
 import { type JobPlan, type RunValues, type StepPlan, stepsOf } from "#workflows/plan.ts";
 import { isNowExcluded } from "#workflows/retry-conditions.ts";
 import { instanceKeys } from "#workflows/retry-set.ts";
@@ -16,7 +18,7 @@ export interface ContinuedJobs {
   /** By the ID of the job or instance. */
   readonly continuations: ReadonlyMap<string, Continuation>;
   /** Describes the first job that would have to repeat finished steps. */
-  readonly obstacle?: string;
+  readonly obstacle: string | undefined;
 }
 
 export function continuedJobs(
@@ -27,46 +29,50 @@ export function continuedJobs(
 ): ContinuedJobs {
   const continuations = new Map<string, Continuation>();
   const byName = new Map(workspaces.map((workspace) => [workspace.metadata.name, workspace]));
+  let obstacle: string | undefined;
   for (const { job, id, status } of unsuccessfulJobs(retry, values)) {
+    if (!status.steps?.some(hasRun)) continue;
     const plans = stepsOf(job);
     const workspace = workspaceNameOf(run, id, status);
     const { kept, problem } = keptSteps(plans, status);
     const why = whyRestarted(job, retry) ?? problem ?? whyNotReusable(byName.get(workspace));
-    if (why === undefined) {
-      continuations.set(id, { workspace, steps: plans.map(({ name, index }) => kept[index] ?? newStep(name)) });
-    } else if (kept.some(hasRun) || status.workflowRunName !== undefined) {
-      return { continuations, obstacle: `job "${id}" cannot continue from its failed step, because ${why}` };
-    }
+    if (why !== undefined && !kept.some(hasRun)) continue;
+    if (why !== undefined) obstacle ??= `job "${id}" cannot continue from its failed step, because ${why}`;
+    // A child run can lose a workspace after the Retry was accepted. The job then fails, instead of repeating its steps.
+    continuations.set(id, { workspace, steps: plans.map(({ name, index }) => kept[index] ?? newStep(name)) });
   }
-  return { continuations };
+  return { continuations, obstacle };
 }
 
-/** Yields the jobs and instances in the retry set that started, did not succeed, and will start again. */
-function* unsuccessfulJobs({ plan, jobs, set }: PlannedRetry, values: RunValues) {
+/** Yields the jobs and instances in the retry set that did not succeed and will start again, with their old and new IDs. */
+export function* unsuccessfulJobs({ plan, jobs, set }: PlannedRetry, values: RunValues) {
   for (const [name, rerun] of set) {
     const job = plan.jobs.get(name);
     if (job === undefined || (!job.needs.some((need) => set.has(need)) && isNowExcluded(job, jobs, values))) continue;
     const ids =
-      rerun === "all" ? [name, ...instanceKeys(jobs, name)] : rerun.flatMap(({ from, runs }) => (runs && from) || []);
-    for (const id of ids) {
+      rerun === "all" ? [name, ...instanceKeys(jobs, name)] : rerun.map(({ from = "", runs }) => (runs ? from : ""));
+    for (const [index, id] of ids.entries()) {
       const status = memberOf(jobs, id);
       // A job that its condition excluded passes that reason to its steps, although they are not done.
       if (status === undefined || status.phase === "Succeeded" || status.reason === "ConditionNotMet") continue;
-      if (status.workflowRunName !== undefined || status.steps?.some(hasRun)) yield { job, id, status };
+      yield { job, id, newId: rerun === "all" ? id : instanceKey(name, index), status };
     }
   }
 }
 
-/** Returns why no step of a job can be kept. */
-function whyRestarted(job: JobPlan, { set, changed }: PlannedRetry): string | undefined {
-  if (job.work.kind === "workflow") return "it calls a Workflow, which would repeat all of its jobs";
-  if (changed.size > 0) return "the Retry changes an input";
+/** Returns why the other jobs of the Retry make all earlier work of a job outdated. */
+export function whyOutdated(job: JobPlan, { set }: PlannedRetry): string | undefined {
   const need = job.needs.find((id) => set.has(id));
   if (need !== undefined) return `it needs job "${need}", which runs again`;
-  if (job.strategy !== undefined && set.get(job.id) === "all") return "its whole matrix runs again as a cleanup job";
+  return job.strategy && set.get(job.id) === "all" ? "its whole matrix runs again as a cleanup job" : undefined;
+}
+
+/** Returns why no step of a job can be kept. */
+function whyRestarted(job: JobPlan, retry: PlannedRetry): string | undefined {
+  if (retry.changed.size > 0) return "the Retry changes an input";
   const hasServices =
     job.github?.services ?? stepsOf(job).some(({ work }) => work.kind === "builtIn" && work.task.phase === "setup");
-  return hasServices ? "its services have stopped" : undefined;
+  return whyOutdated(job, retry) ?? (hasServices ? "its services have stopped" : undefined);
 }
 
 const hasRun = ({ phase, steps = [] }: StepStatus): boolean =>

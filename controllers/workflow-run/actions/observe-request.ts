@@ -1,11 +1,13 @@
 import { batchEntry } from "#api/batches.ts";
 import type { Observers } from "#machines/lib/observe.ts";
+import type { LastAttempt } from "#machines/workflow-action/facts.ts";
 import type { workflowActionMachine } from "#machines/workflow-action/machine.ts";
 import { gateOutputs } from "#workflows/gate-outputs.ts";
 import { outputsUseInputs } from "#workflows/input-use.ts";
 import { missingArtifact } from "#workflows/retry-set.ts";
 import { ownerOf } from "../run/family.ts";
 import { bytesOf, freeBytes, freeBytesForInputs } from "../status/budget.ts";
+import type { PlannedRetry } from "./failed-items.ts";
 import type { ActionRequest } from "./request.ts";
 
 /** Reports what a WorkflowAction requests, and the state of its run after the preceding actions. */
@@ -17,17 +19,8 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
     runReason: snapshot.context.status.reason,
     now,
   }),
-  RETRY_REQUESTED(request) {
-    const { action, run, snapshot, plan } = request;
-    if (action.spec.action !== "Retry") return undefined;
-    return {
-      ...retryOptions(request),
-      phase: snapshot.value,
-      parent: ownerOf(run)?.name,
-      hasJobs: snapshot.context.status.jobs !== undefined,
-      hasWorkflow: plan !== undefined,
-    };
-  },
+  RETRY_REQUESTED: (request) =>
+    request.action.spec.action === "Retry" ? { ...retryOptions(request), ...lastAttempt(request) } : undefined,
   SELECTOR_INVALID: ({ parsed, now }) => (parsed?.ok === false ? { message: parsed.message, now } : undefined),
   STOP_REQUESTED: (request) => (request.action.spec.action === "Stop" ? gates(request) : undefined),
   RESUME_REQUESTED(request) {
@@ -64,22 +57,42 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
   RETRY_PLANNED(request) {
     const rerun = request.rerun();
     if (!rerun?.ok) return undefined;
-    const { plan, jobs, set, changed, addedBytes } = rerun;
-    const { run, runUids = [], batches = [] } = request;
-    const storeEntries = new Set([...runUids, ...batches.map(({ metadata }) => batchEntry(metadata.uid))]);
+    const { plan, set, changed, addedBytes } = rerun;
     return {
       ...retryOptions(request),
       jobIds: [...set.keys()],
       changedInputs: [...changed],
       outputsUseChangedInputs: outputsUseInputs(plan, changed),
-      // A restored run has no Runs for the jobs that it kept, but the archive has preserved their artifacts.
-      missingArtifact: missingArtifact(plan, jobs, set, run.status?.restoredFrom ? undefined : storeEntries),
+      missingArtifact: missingArtifactOf(request, rerun),
       cannotContinue: rerun.fromStep?.obstacle,
       addedBytes,
-      freeBytes: freeBytesForInputs(run.status),
+      freeBytes: freeBytesForInputs(request.run.status),
     };
   },
+  SKIP_PLANNED(request) {
+    const { action, selector, skipPlan } = request;
+    if (action.spec.action !== "Skip") return undefined;
+    const planned = skipPlan && { ...skipPlan.facts, missingArtifact: missingArtifactOf(request, skipPlan) };
+    return { ...lastAttempt(request), selector, jobIds: [], ...planned };
+  },
 };
+
+function lastAttempt({ run, snapshot, plan, now }: ActionRequest): LastAttempt {
+  return {
+    name: run.metadata.name,
+    phase: snapshot.value,
+    parent: ownerOf(run)?.name,
+    hasJobs: snapshot.context.status.jobs !== undefined,
+    hasWorkflow: plan !== undefined,
+    now,
+  };
+}
+
+function missingArtifactOf({ run, runUids = [], batches = [] }: ActionRequest, { plan, jobs, set }: PlannedRetry) {
+  const storeEntries = new Set([...runUids, ...batches.map(({ metadata }) => batchEntry(metadata.uid))]);
+  // A restored run has no Runs for the jobs that it kept, but the archive has preserved their artifacts.
+  return missingArtifact(plan, jobs, set, run.status?.restoredFrom ? undefined : storeEntries);
+}
 
 function gates({ run, selector, waiting, matching, now }: ActionRequest) {
   const names = (list: typeof waiting) => list.map(({ node }) => node.name);

@@ -1,5 +1,3 @@
-import type { Batch } from "#api/kinds/batch.ts";
-import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { rejectionOf } from "#controllers/workflow-action/index.ts";
@@ -7,35 +5,57 @@ import type { ControllerRevision } from "#kube/builtin.ts";
 import { restoreWorkflowRun } from "#machines/workflow-run/machine.ts";
 import { templatesIn } from "#workflows/collect-templates.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import { listOf } from "#workflows/field-error.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";
+import type { EarlierWork } from "../run/context.ts";
 import { requestObservers } from "./observe-request.ts";
-import { requestOf } from "./request.ts";
-import { describeRerun } from "./retry.ts";
+import { type ActionRequest, requestOf } from "./request.ts";
+import { acceptedPlan, describeRerun } from "./retry.ts";
+import { acceptedSkip } from "./skip.ts";
 
-/** A run, and the objects on which the result of a Retry depends. */
-export interface RetryTarget {
+/** A run, and the objects on which the result of a Retry or a Skip depends. */
+export interface RetryTarget extends EarlierWork {
   readonly run: WorkflowRun;
   readonly revision: ControllerRevision | undefined;
   readonly runUids: readonly string[];
-  readonly batches: readonly Batch[];
-  readonly jobWorkspaces?: readonly PersistentWorkspace[];
 }
 
+type Preview = Pick<AppliedAction, "outcome" | "reason" | "message">;
+
+const allNames = Number.POSITIVE_INFINITY;
+
 /** Returns the result that the controller would give a Retry. */
-export function previewRetry(
+export const previewRetry = (
   target: RetryTarget,
   retry: NonNullable<WorkflowActionSpec["retry"]>,
   now: number,
-): Pick<AppliedAction, "outcome" | "reason" | "message"> {
-  const { run } = target;
-  const { name } = run.metadata;
-  const action = { metadata: run.metadata, spec: { workflowRef: { name }, action: "Retry", retry } };
-  const request = requestOf(action, { ...target, plan: planOf(target), now }, restoreWorkflowRun(run.status));
-  const rejection = rejectionOf(requestObservers, request);
-  if (rejection !== undefined) return rejection;
-  const jobs = describeRerun(request, Number.POSITIVE_INFINITY);
-  return { outcome: "Succeeded", message: `If you retry WorkflowRun ${name}, ${jobs}` };
+): Preview =>
+  preview(
+    target,
+    { action: "Retry", retry },
+    now,
+    (request) =>
+      `If you retry WorkflowRun ${target.run.metadata.name}, ${describeRerun(acceptedPlan(request), allNames)}`,
+  );
+
+/** Returns the result that the controller would give a Skip. */
+export const previewSkip = (target: RetryTarget, skip: NonNullable<WorkflowActionSpec["skip"]>, now: number): Preview =>
+  preview(target, { action: "Skip", skip }, now, (request) => {
+    const planned = acceptedSkip(request);
+    return `If you skip ${listOf(planned.facts.jobIds, allNames)}, ${describeRerun(planned, allNames)}`;
+  });
+
+function preview(
+  target: RetryTarget,
+  spec: Omit<WorkflowActionSpec, "workflowRef">,
+  now: number,
+  describe: (accepted: ActionRequest) => string,
+): Preview {
+  const { metadata, status } = target.run;
+  const action = { metadata, spec: { workflowRef: { name: metadata.name }, ...spec } };
+  const request = requestOf(action, { ...target, plan: planOf(target), now }, restoreWorkflowRun(status));
+  return rejectionOf(requestObservers, request) ?? { outcome: "Succeeded", message: describe(request) };
 }
 
 function planOf({ run, revision }: RetryTarget): WorkflowPlan | undefined {

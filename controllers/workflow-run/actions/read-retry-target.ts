@@ -1,16 +1,20 @@
 import { isFromArchive } from "#api/archive-api.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
+import type { KubeObject } from "#api/meta.ts";
 import { batches, persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { inheritedStatus } from "#controllers/workflow-restore/retry-archived.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import type { Client } from "#kube/resource.ts";
+import type { Client, ResourceClient } from "#kube/resource.ts";
+import { maxLevels } from "#workflows/uses.ts";
+import { calledRunName } from "../run/family.ts";
 import type { RetryTarget } from "./preview-retry.ts";
 
-/** Reads the objects that `krt` and the console need to preview a Retry, with the user's permissions. */
+/** Reads the objects that `krt` and the console need to preview a Retry or a Skip, with the user's permissions. */
 export async function readRetryTarget(
   name: string,
   retry: WorkflowActionSpec["retry"],
@@ -18,22 +22,44 @@ export async function readRetryTarget(
 ): Promise<RetryTarget> {
   const run = await client.of(workflowRuns).get({ name, namespace });
   if (isFromArchive(run)) {
-    const { snapshot } = await readArchivedFamily(client, run.metadata);
-    return { run: { ...run, status: inheritedStatus(run) }, revision: snapshot, runUids: [], batches: [] };
+    const { snapshot, calledRuns } = await readArchivedFamily(client, run.metadata);
+    return { run: { ...run, status: inheritedStatus(run) }, revision: snapshot, runUids: [], calledRuns };
   }
   const ref = run.status?.snapshotRef;
-  const children = { namespace, labelSelector: `${labels.workflowRunUID}=${run.metadata.uid}` };
+  const calledRuns: WorkflowRun[] = [];
+  for (let level = 1, callers = [run]; level < maxLevels && callers.length > 0; level++) {
+    const called = await childrenOf(callers.filter(hasCalls), client.of(workflowRuns));
+    calledRuns.push(...called);
+    callers = called;
+  }
+  const owners = [run, ...calledRuns.filter(({ status }) => status?.phase !== "Succeeded")];
   const [revision, childRuns, childBatches, workspaces] = await Promise.all([
     ref && orNothing(client.of(controllerRevisions).get({ ...ref, namespace })),
-    listAll(client.of(runs), children),
-    listAll(client.of(batches), children),
-    retry?.fromFailedStep ? listAll(client.of(persistentWorkspaces), children) : { items: [] },
+    childrenOf([run], client.of(runs)),
+    childrenOf(owners, client.of(batches)),
+    retry?.fromFailedStep ? childrenOf(owners, client.of(persistentWorkspaces)) : [],
   ]);
   return {
     run,
     revision,
-    runUids: childRuns.items.map(({ metadata }) => metadata.uid),
-    batches: childBatches.items,
-    jobWorkspaces: workspaces.items,
+    runUids: childRuns.map(({ metadata }) => metadata.uid),
+    calledRuns,
+    batches: childBatches,
+    jobWorkspaces: workspaces,
   };
+}
+
+const hasCalls = ({ status }: WorkflowRun): boolean => Object.values(status?.jobs ?? {}).some(calledRunName);
+
+/** Keeps the URL of a list request short. */
+const ownersPerRequest = 64;
+
+async function childrenOf<T extends KubeObject>(owners: readonly WorkflowRun[], api: ResourceClient<T>): Promise<T[]> {
+  const lists: (readonly T[])[] = [];
+  for (let start = 0; start < owners.length; start += ownersPerRequest) {
+    const uids = owners.slice(start, start + ownersPerRequest).map(({ metadata }) => metadata.uid);
+    const labelSelector = `${labels.workflowRunUID} in (${uids.join(",")})`;
+    lists.push((await listAll(api, { namespace: owners[0]?.metadata.namespace, labelSelector })).items);
+  }
+  return lists.flat();
 }

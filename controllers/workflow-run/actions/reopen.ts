@@ -1,6 +1,7 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { jobMachine, jobStatus, restoreJob } from "#machines/job/machine.ts";
-import { formerInstances, type Reopening } from "#machines/job/status.ts";
+import type { CommonJobEvent } from "#machines/job/start.ts";
+import { formerInstances, type Reopening, type Skipping } from "#machines/job/status.ts";
 import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "#machines/job-matrix/machine.ts";
 import { jobWorkflowMachine, jobWorkflowStatus, restoreJobWorkflow } from "#machines/job-workflow/machine.ts";
 import { step } from "#machines/lib/settle.ts";
@@ -13,7 +14,7 @@ import { newInstance, stillFormer } from "../job/instances.ts";
 type Jobs = Readonly<Record<string, JobStatus>>;
 
 /** Returns what a job or an instance keeps from its last attempt. */
-type KeptBy = (id: string) => Pick<Reopening, "batch" | "continuation">;
+type KeptBy = (id: string) => Pick<Reopening, "batch" | "call" | "continuation">;
 
 /**
  * Returns the jobs of a retried run. The jobs in the retry set get another attempt, and the other jobs are unchanged.
@@ -99,7 +100,18 @@ function reopenGroup(old: JobStatus, runAttempt: number): JobStatus {
 }
 
 function reopenJob(job: JobPlan | undefined, old: JobStatus, attempts: Omit<Reopening, "endedAs">): JobStatus {
-  const event = { type: "RETRY_REQUESTED", endedAs: old.phase, ...attempts } as const;
+  return send(job, old, { type: "RETRY_REQUESTED", endedAs: old.phase, ...attempts });
+}
+
+/** Skips a failed job or instance, whose attempt moves to its history. A matrix without instances is skipped as a whole. */
+export function skipJob(job: JobPlan, old: JobStatus, runAttempt: number, skipping: Skipping): JobStatus {
+  const event = { type: "SKIP_REQUESTED", ...skipping } as const;
+  return job.strategy !== undefined && old.matrix === undefined
+    ? jobMatrixStatus(step(jobMatrixMachine, restoreJobMatrix(reopenGroup(old, runAttempt)), event).snapshot)
+    : send(job, reopenJob(job, old, { runAttempt }), event);
+}
+
+function send(job: JobPlan | undefined, old: JobStatus, event: CommonJobEvent): JobStatus {
   return job && chainOf(job) === undefined
     ? jobWorkflowStatus(step(jobWorkflowMachine, restoreJobWorkflow(old), event).snapshot)
     : jobStatus(step(jobMachine, restoreJob(old), event).snapshot);

@@ -1,29 +1,24 @@
-import type { Batch } from "#api/kinds/batch.ts";
-import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
-import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { ActionHistoryEntry, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { TakenTransition } from "#machines/lib/settle.ts";
 import { type WorkflowRunSnapshot, workflowRunStatus } from "#machines/workflow-run/machine.ts";
 import { authorsOf } from "#workflows/approvers.ts";
 import { matchesNode, parseNodeFieldSelector } from "#workflows/node-field-selector.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
-import { allOwned, planIn, type RunContext } from "../run/context.ts";
+import { allOwned, type EarlierWork, planIn, type RunContext } from "../run/context.ts";
 import { outputsSoFar } from "../run/observers.ts";
 import { type ActiveGate, activeGates, whyDenied } from "./gates.ts";
-import { planRerun, type RerunPlan } from "./plan-rerun.ts";
+import { nextNumber, planRerun, type RerunPlan } from "./plan-rerun.ts";
+import { planSkip, type SkipPlan } from "./plan-skip.ts";
 
 /** The run to which an action applies. A preview and an archived run omit the fields that a Retry does not need. */
-export interface ActionTarget extends Pick<RunContext, "run" | "root" | "heldBy" | "now"> {
+export interface ActionTarget extends EarlierWork, Pick<RunContext, "run" | "root" | "heldBy" | "now"> {
   /** The graph, or undefined if it is unknown or no longer needed. */
   readonly plan?: WorkflowPlan | undefined;
   /** Whether the graph is temporarily unreadable. */
   readonly isGraphUnavailable?: boolean;
   /** The UIDs of the child Runs that exist. */
   readonly runUids?: readonly string[];
-  /** The child Batches that exist. */
-  readonly batches?: readonly Batch[];
-  /** The workspaces of the run's jobs that exist. */
-  readonly jobWorkspaces?: readonly PersistentWorkspace[];
   readonly waitingBelow?: RunContext["waitingBelow"];
   /** Returns the outputs that the run reports if it ends now. */
   outputsSoFar?(status: Pick<WorkflowRunStatus, "jobs">): { outputs?: Record<string, string> };
@@ -36,6 +31,7 @@ export const actionTarget = (context: RunContext): ActionTarget => ({
   runUids: allOwned(context.runs).map(({ metadata }) => metadata.uid),
   batches: allOwned(context.batches),
   jobWorkspaces: allOwned(context.workspaces),
+  ...context.earlierWork,
   outputsSoFar: (status) => outputsSoFar(context, status),
 });
 
@@ -47,6 +43,8 @@ export interface Applied {
   readonly message: string;
   /** The gates that the action approved or rejected. */
   readonly gates?: readonly ActiveGate[];
+  /** Details for the action's entry in `status.actionHistory`. */
+  readonly history?: Partial<ActionHistoryEntry>;
 }
 
 /** An action with the gates or jobs that it selects. The statechart judges the same selection that is then applied. */
@@ -68,18 +66,22 @@ export interface ActionRequest extends ActionTarget {
   readonly supplied: Readonly<Record<string, string>> | undefined;
   /** Plans a Retry on first use. Returns undefined for other actions, and if the graph or the selector is unusable. */
   rerun(): RerunPlan | undefined;
+  /** Present for a Skip, unless the graph or the selector is unusable. */
+  readonly skipPlan: SkipPlan | undefined;
 }
 
 export function requestOf(action: WorkflowAction, target: ActionTarget, snapshot: WorkflowRunSnapshot): ActionRequest {
   const { run, plan } = target;
-  const { action: verb, resume, stop, retry } = action.spec;
-  const selector = (resume ?? stop ?? retry)?.nodeFieldSelector ?? "";
+  const { action: verb, resume, stop, retry, skip } = action.spec;
+  const selector = (resume ?? stop ?? retry ?? skip)?.nodeFieldSelector ?? "";
   const parsed = selector === "" ? undefined : parseNodeFieldSelector(selector);
   const waiting = plan === undefined ? [] : activeGates(snapshot, plan);
   const matching = waiting.filter(
     ({ node }) => parsed === undefined || (parsed.ok && matchesNode(parsed.selector, node)),
   );
   const denials = matching.map((gate) => whyDenied(gate, action, authorsOf(run, target.root)));
+  const current = { ...run, status: workflowRunStatus(snapshot) };
+  const next = { ...target, rootAttempt: nextNumber(current) };
   let planned: RerunPlan | undefined;
   return {
     ...target,
@@ -92,9 +94,11 @@ export function requestOf(action: WorkflowAction, target: ActionTarget, snapshot
     approvable: matching.filter((_, index) => denials[index] === undefined),
     denial: denials.find((denial) => denial !== undefined),
     supplied: parsed && resume?.outputParameters,
+    skipPlan:
+      verb === "Skip" && plan && parsed?.ok ? planSkip(current, plan, action, parsed.selector, next) : undefined,
     rerun() {
       if (verb !== "Retry" || plan === undefined || parsed?.ok === false) return undefined;
-      planned ??= planRerun({ ...run, status: workflowRunStatus(snapshot) }, plan, retry, parsed?.selector, target);
+      planned ??= planRerun(current, plan, retry, parsed?.selector, next);
       return planned;
     },
   };

@@ -378,7 +378,7 @@ test("a run cannot be retried without the snapshot of its templates", async () =
   });
 });
 
-test("a job that calls a Workflow reruns in a new WorkflowRun, and the old one is kept but not retryable", async () => {
+test("a job that calls a Workflow continues its WorkflowRun, which cannot be retried directly", async () => {
   await world.plane.create(workflows, {
     metadata: { name: "inner", namespace },
     spec: { jobs: { good: job(["one"]), bad: job(["one"], { needs: ["good"] }) } },
@@ -396,15 +396,12 @@ test("a job that calls a Workflow reruns in a new WorkflowRun, and the old one i
     message: `WorkflowRun ${first} was started by a job of WorkflowRun ci; retry the parent instead`,
   });
   expect(await world.ask("ci", "Retry")).toMatchObject({
-    message: "WorkflowRun ci was restarted: 2 jobs will run again (call and z)",
+    message: "WorkflowRun ci was restarted: 2 jobs will run again (call/bad and z)",
   });
-  const second = await inner("call");
-  expect(second).not.toBe(first);
+  expect(await inner("call")).toBe(first);
   expect(await inner("kept")).toBe(kept);
-  expect(await world.status(first)).toMatchObject({ phase: "Failed" });
-  // Nothing from the previous child is kept, because its jobs do not belong to this run.
-  expect(await phases(second)).toEqual(["good Running 1", "bad Waiting 0"]);
-  for (const step of ["good", "bad"]) await world.finish(second, step, "one");
+  expect(await phases(first)).toEqual(["good Succeeded 1", "bad Running 2"]);
+  await world.finish(first, "bad", "one");
   await world.plane.settle();
   await world.finish("ci", "z", "one");
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });

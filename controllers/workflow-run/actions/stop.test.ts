@@ -103,10 +103,10 @@ test.each(["Stop", "Terminate"])(
 
 test("an unknown action is rejected in any state of the run", async () => {
   await world.run("ci", chain);
-  expect(await world.ask("ci", "Skip")).toMatchObject({
+  expect(await world.ask("ci", "Rewind")).toMatchObject({
     phase: "Failed",
     reason: "UnsupportedAction",
-    message: "this controller does not support the action Skip",
+    message: "this controller does not support the action Rewind",
   });
   const { message } = await world.ask("ci", "RESUME");
   expect(message).toBe("this controller does not support the action RESUME; did you mean Resume?");
@@ -153,7 +153,7 @@ test("the run records the last actor, and an action without an actor clears it",
 test("both objects have Events, and every action is counted by its outcome", async () => {
   await world.run("ci", chain);
   await world.ask("ci", "Stop");
-  await world.ask("ci", "Skip");
+  await world.ask("ci", "Rewind");
   expect(world.recordedEvents.map(({ kind, type, reason }) => `${kind} ${type} ${reason}`)).toEqual([
     "WorkflowRun Normal WorkflowActionApplied",
     "WorkflowAction Normal WorkflowActionSucceeded",

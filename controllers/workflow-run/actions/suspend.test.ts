@@ -45,7 +45,7 @@ test("no job starts while the run is suspended, even if its dependencies are met
 test("a repeated Suspend succeeds and writes nothing", async () => {
   await world.run("ci", chain);
   await world.ask("ci", "Suspend");
-  await world.ask("ci", "Skip", {}, { name: "settles-labels" });
+  await world.ask("ci", "Rewind", {}, { name: "settles-labels" });
   const { resourceVersion } = (await world.target("ci")).metadata;
   expect(await world.ask("ci", "Suspend")).toMatchObject({ message: "WorkflowRun ci was already suspended" });
   expect((await world.target("ci")).metadata.resourceVersion).toBe(resourceVersion);

@@ -2,6 +2,7 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import { hasEnded } from "#api/workflow-phases.ts";
 import { workspaceDueTime } from "#machines/job/retry.ts";
 import { workspaceNameOf } from "../job/workspace.ts";
+import { calledRunName } from "../run/family.ts";
 
 /** Returns the names of the unfinished Runs in the stored status. */
 export function namedRuns(run: WorkflowRun): string[] {
@@ -23,9 +24,7 @@ export function namedWorkspaces(run: WorkflowRun, now = Number.POSITIVE_INFINITY
 
 /** Returns the names of the child WorkflowRuns of unfinished jobs. */
 export function namedChildren(run: WorkflowRun): string[] {
-  return jobsOf(run).flatMap(([, { phase, workflowRunName }]) =>
-    hasEnded(phase) || workflowRunName === undefined ? [] : [workflowRunName],
-  );
+  return jobsOf(run).flatMap(([, job]) => (hasEnded(job.phase) ? [] : (calledRunName(job) ?? [])));
 }
 
 /** Returns the names of the child Batches of unfinished jobs. */

@@ -4,11 +4,14 @@ import type { FailureCause } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { firstFailure, isBad, wasInterrupted } from "#machines/work/derive.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { jsonEqual } from "#util/json.ts";
 import { resolveReference } from "#workflows/artifacts.ts";
 import { type ChildWorkflowRunInput, childWorkflowRun } from "#workflows/child-workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import type { InputValue } from "#workflows/inputs.ts";
 import { callOf, type WorkflowWork } from "#workflows/plan.ts";
+import { ifOwned } from "../run/context.ts";
+import { awaitsNextAttempt, calledRunName } from "../run/family.ts";
 import type { ChildKind, NotBuilt } from "./child-kind.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
 
@@ -25,8 +28,15 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
     return { ok: true, child: childWorkflowRun({ ...identity, workflow, inputs: given.inputs, caller: given.caller }) };
   },
   failures: (child, { relatives }) => failuresIn(child, relatives?.() ?? []),
-  result({ status }, _, isStopping) {
-    if (status === undefined || !hasEnded(status.phase)) return undefined;
+  earlierChild(context) {
+    const child = ifOwned(context.children.get(calledRunName(context.jobStatus) ?? ""));
+    if (child === undefined || child.metadata.deletionTimestamp !== undefined) return undefined;
+    const given = inputsOf(context);
+    return given.ok && jsonEqual(given.inputs, child.spec.inputs ?? {}) ? child.metadata.name : undefined;
+  },
+  result(child, job, isStopping) {
+    const { status } = child;
+    if (status === undefined || !hasEnded(status.phase) || awaitsNextAttempt(job, child)) return undefined;
     // If the job is stopping, for example because of fail-fast, then it has stopped the child itself.
     const wasStopped = status.shutdown !== undefined && !isStopping;
     const noRetry = wasStopped || Object.values(status.jobs ?? {}).some(wasInterrupted);

@@ -35,6 +35,8 @@ export interface ChildKind<T extends Child = Child> {
   nameField(name: string): ChildName;
   /** Builds the child that a job's status names. */
   build(context: JobContext, work: JobPlan["work"], job: JobFields): BuiltChild<T>;
+  /** Returns the name of an earlier child that the job can continue, instead of creating a new one. */
+  earlierChild?(context: JobContext): string | undefined;
   /** Returns why the child cannot make progress. A child WorkflowRun reports that in its own `status.waiting`. */
   wait?(child: T): ChildProgress["wait"];
   /** Returns the causes of a child's failure, for a `retry` that selects reasons or exit codes. */

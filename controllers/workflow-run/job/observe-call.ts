@@ -35,7 +35,12 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, JobConte
     const built = kindOf(context).build(context, context.job.work, job);
     return !built.ok && built.waitsForRuntime ? { message: built.message } : undefined;
   },
-  DUE: (context, job) => ({ ...nameOf(context, job.collision ?? 0), now: context.now }),
+  DUE(context, job) {
+    const [{ now }, kind] = [context, kindOf(context)];
+    const earlier = kind.earlierChild?.(context);
+    if (earlier === undefined) return { ...nameOf(context, job.collision ?? 0), now };
+    return { ...kind.nameField(earlier), startTime: timestamp(now), now };
+  },
   CHILD_SUCCEEDED(context) {
     const child = endedChild(context);
     if (!child?.result.succeeded) return undefined;

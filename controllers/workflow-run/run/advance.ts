@@ -15,6 +15,7 @@ import {
 import { finish, type Work } from "#util/work.ts";
 import { type AppliedActions, applyActions, recordActions } from "../actions/apply.ts";
 import { actionTarget } from "../actions/request.ts";
+import { retryWithCaller } from "../actions/retry.ts";
 import { advanceJobs } from "../job/advance-jobs.ts";
 import { type ObservedState, planIn, type RunContext } from "./context.ts";
 import { dueEffects, type Effect } from "./effects.ts";
@@ -38,7 +39,9 @@ export function* advancing(observed: ObservedState, { now, hasPassed }: Reconcil
 
   const spec = applySpec(context, forgetReportedActions(context, stored));
   const actions = applyActions(spec.snapshot, context.inbox.pending, actionTarget(context));
-  const run = actions.isReopened ? unchanged(actions.snapshot) : yield* advanceRun(context, actions.snapshot);
+  const run = actions.isReopened
+    ? unchanged(actions.snapshot)
+    : (retryWithCaller(context, actions.snapshot) ?? (yield* advanceRun(context, actions.snapshot)));
   const snapshot = run.snapshot === stored ? stored : recordActions(run.snapshot, actions);
 
   const transitions = [...spec.taken, ...actions.taken, ...run.taken];

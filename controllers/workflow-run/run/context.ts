@@ -47,6 +47,13 @@ export interface Inbox {
   readonly reported: readonly string[];
 }
 
+/** The objects that another attempt of a run can continue, including the objects of the Workflows that it has called. */
+export interface EarlierWork {
+  readonly calledRuns?: readonly WorkflowRun[];
+  readonly batches?: readonly Batch[];
+  readonly jobWorkspaces?: readonly PersistentWorkspace[];
+}
+
 /** Everything that the controller has read for one reconcile of a WorkflowRun. */
 export interface ObservedState {
   readonly run: WorkflowRun;
@@ -75,6 +82,8 @@ export interface ObservedState {
   readonly batches?: ReadonlyMap<string, Found<Batch>>;
   /** The other runs that belong to the current attempt of the same top-level run. */
   relatives?(): readonly WorkflowRun[];
+  /** Present if the run may begin another attempt in this reconcile. */
+  readonly earlierWork?: EarlierWork;
   runtimeOf(name: string): Runtime | undefined;
   /** Whether the cluster can run container images, which a local cluster cannot. */
   readonly hasContainers?: boolean | undefined;

@@ -1,9 +1,11 @@
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Informers } from "#controllers/informers.ts";
+import type { Reopening } from "#machines/job/status.ts";
+import { isActive } from "#machines/work/derive.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { memberOf } from "#workflows/values.ts";
 
@@ -31,11 +33,20 @@ export interface Family {
   below(run: WorkflowRun): Iterable<WorkflowRun>;
   /** The other runs that belong to the current attempt of the same top-level run. */
   relativesOf(run: WorkflowRun): WorkflowRun[];
+  /** The runs that a run has called, at any depth, except those that a later attempt has replaced. */
+  calledBy(run: WorkflowRun): WorkflowRun[];
 }
 
 /** @returns the relationships between WorkflowRuns, according to the caches */
 export function familyOf({ workflowRuns: cache }: Pick<Informers, "workflowRuns">): Family {
-  return { parentOf, rootOf, holderOf: (run) => holderOf(run, 1), below: (run) => below(run, 1), relativesOf };
+  return {
+    parentOf,
+    rootOf,
+    holderOf: (run) => holderOf(run, 1),
+    below: (run) => below(run, 1),
+    relativesOf,
+    calledBy: (run) => withCalled(run, 1).slice(1),
+  };
 
   function rootOf(run: WorkflowRun): WorkflowRun {
     let root = run;
@@ -49,7 +60,7 @@ export function familyOf({ workflowRuns: cache }: Pick<Informers, "workflowRuns"
 
   function withCalled(run: WorkflowRun, level: number): WorkflowRun[] {
     const children = level >= maxLevels ? [] : cache.byIndex("owner", run.metadata.uid);
-    const current = children.filter((child) => jobIn(run, child)?.workflowRunName === child.metadata.name);
+    const current = children.filter((child) => calledRunName(jobIn(run, child)) === child.metadata.name);
     return [run, ...current.flatMap((child) => withCalled(child, level + 1))];
   }
 
@@ -96,4 +107,24 @@ export const jobIn = (parent: WorkflowRun, { metadata }: KubeObject) =>
 export function isNeededBy(parent: WorkflowRun, run: KubeObject): boolean {
   const job = jobIn(parent, run);
   return job?.phase === "Running" && (job.workflowRunName ?? job.batchName) === run.metadata.name;
+}
+
+/** Returns the name of a job's child WorkflowRun, or of the child that a retried job has yet to continue. */
+export function calledRunName({ workflowRunName, attempt, opened }: Partial<JobStatus> = {}): string | undefined {
+  return workflowRunName ?? (opened?.attempt === attempt ? opened?.call?.name : undefined);
+}
+
+/** Whether a retried job continues this child, which still has the status of its previous attempt. */
+export const awaitsNextAttempt = (
+  { workflowRunName, opened }: Partial<JobStatus>,
+  { metadata, status }: WorkflowRun,
+): boolean =>
+  workflowRunName === metadata.name &&
+  opened?.call?.name === metadata.name &&
+  (status?.rootAttempt ?? 0) < opened.call.rootAttempt;
+
+/** Returns the Retry that a finished child run must follow. A stopping job also waits for that attempt to end. */
+export function retryByCaller(parent: WorkflowRun | undefined, run: WorkflowRun): Reopening["call"] {
+  const job = parent && jobIn(parent, run);
+  return job && isActive(job) && awaitsNextAttempt(job, run) ? job.opened?.call : undefined;
 }

@@ -1,12 +1,14 @@
 /** The methods that act on a WorkflowRun. Each creates a WorkflowAction with the caller's identity. */
+
 import type { ActionResult } from "#api/gateway/workflows.ts";
 import type { WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
 import { rejectUnknownOptions } from "#sdk/options.ts";
+import { withoutUndefined } from "#util/json.ts";
 import { type ActionRequest, answerTimeoutMs, performAction } from "./action-request.ts";
 import { workflowRunInfoOf } from "./info.ts";
-import { rerunParameters } from "./rerun.ts";
+import { jobSelector, rerunParameters } from "./rerun.ts";
 
 /** Options for any action on a WorkflowRun. */
 export interface ActionOptions {
@@ -55,6 +57,14 @@ export interface RetryOptions extends ActionOptions {
   readonly inputs?: Readonly<Record<string, unknown>> | undefined;
 }
 
+/** Options for skipping a job. */
+export interface SkipOptions extends ActionOptions {
+  /** Values for the job's outputs. Every declared output is required, except for a matrix instance. */
+  readonly outputs?: Readonly<Record<string, string>> | undefined;
+  /** The reason for skipping. */
+  readonly message?: string | undefined;
+}
+
 export interface ActionClient {
   /**
    * Suspends a WorkflowRun. Running steps continue, but no new steps start.
@@ -86,6 +96,13 @@ export interface ActionClient {
    * @throws ActionError if the run has not finished, or if there is nothing to retry
    */
   retryWorkflowRun(name: string, options?: RetryOptions): Promise<ActionResult>;
+  /**
+   * Continues a finished WorkflowRun after a failed job or matrix instance, such as `test.2`, without running that job again.
+   * You need permission to create WorkflowRuns.
+   *
+   * @throws ActionError if the job has not failed, if it has a gate that was not approved, or if an output is missing or invalid
+   */
+  skipWorkflowJob(name: string, job: string, options?: SkipOptions): Promise<ActionResult>;
 }
 
 function selectionOf({ gate, nodeFieldSelector }: GateSelection): { nodeFieldSelector?: string } {
@@ -148,6 +165,11 @@ export function actionClient(context: ClientContext): ActionClient {
     async stopWorkflowRun(name, options = {}) {
       const stop = { ...selectionOf(options), ...(options.message !== undefined && { message: options.message }) };
       return act("Stop", name, options, ["gate", "nodeFieldSelector", "message"], { stop });
+    },
+    async skipWorkflowJob(name, job, options = {}) {
+      const { outputs: outputParameters, message } = options;
+      const skip = { nodeFieldSelector: jobSelector(job), ...withoutUndefined({ outputParameters, message }) };
+      return act("Skip", name, options, ["outputs", "message"], { skip });
     },
     async retryWorkflowRun(name, options = {}) {
       const own = [

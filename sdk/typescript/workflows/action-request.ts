@@ -32,12 +32,14 @@ const codes: Readonly<Record<ActionFailureReason, ActionErrorCode>> = {
   ApprovalDenied: "PermissionDenied",
   WorkflowCompleted: "FailedPrecondition",
   WorkflowNotCompleted: "FailedPrecondition",
+  CannotSkipJob: "FailedPrecondition",
   CannotContinueJob: "FailedPrecondition",
   ArtifactMissing: "FailedPrecondition",
   NameCollision: "FailedPrecondition",
   ChildRefused: "FailedPrecondition",
   NothingToResume: "InvalidArgument",
   NothingToStop: "InvalidArgument",
+  NothingToSkip: "InvalidArgument",
   NothingToRetry: "InvalidArgument",
   InvalidNodeFieldSelector: "InvalidArgument",
   InvalidOutputParameters: "InvalidArgument",
@@ -79,7 +81,7 @@ export interface ActionRequest {
   /** The name of the WorkflowRun or, if the client reads the archive, the UID of an archived run. */
   readonly name: string;
   readonly action: WorkflowActionVerb;
-  readonly parameters?: Pick<WorkflowActionSpec, "resume" | "stop" | "retry">;
+  readonly parameters?: Pick<WorkflowActionSpec, "resume" | "stop" | "retry" | "skip">;
   /** An idempotency key, for a client that repeats requests. */
   readonly key?: string;
 }

@@ -6,8 +6,12 @@ import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
  * @param job a key of `status.jobs`: a job such as `test`, or a matrix instance such as `test.2`. Omit it to rerun all jobs.
  */
 export function rerunParameters(job?: string): NonNullable<WorkflowActionSpec["retry"]> {
-  if (job === undefined) return { nodeFieldSelector: "type=Job", restartSuccessful: true };
+  return { nodeFieldSelector: job === undefined ? "type=Job" : jobSelector(job), restartSuccessful: true };
+}
+
+/** Returns the node field selector for a key of `status.jobs`. */
+export function jobSelector(job: string): string {
   // A job ID cannot contain a dot. The field `job` also matches every instance of a matrix.
   const field = job.includes(".") ? "name" : "job";
-  return { nodeFieldSelector: `${field}=${job.replace(/[\\,=]/g, "\\$&")}`, restartSuccessful: true };
+  return `${field}=${job.replace(/[\\,=]/g, "\\$&")}`;
 }

@@ -67,8 +67,13 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
   const { family, steps, gone, path } = walk;
   const jobs = run.status?.jobs ?? {};
   const runs = childrenBy(run, family.runs);
-  const workflowRuns = childrenBy(run, family.workflowRuns);
-  const before = [...runs, ...workflowRuns];
+  const created = childrenBy(run, family.workflowRuns);
+  // A child that a Retry has continued belongs to the current attempt, but its label has the attempt that created it.
+  const workflowRuns = created.map((child) => {
+    const { workflowRunName, attempt = 1 } = jobs[child.job] ?? {};
+    return workflowRunName === child.object.metadata.name ? { ...child, attempt } : child;
+  });
+  const before = [...runs, ...created];
   for (const id of jobIds([...order, ...Object.keys(jobs), ...before.map(({ job }) => job)])) {
     const status = jobs[id];
     const current = status === undefined ? undefined : (status.attempt ?? 1);
@@ -99,11 +104,15 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
     if ((status?.batchName ?? jobs[`${id}.0`]?.batchName) !== undefined) continue;
     const { attempts = [], former = [] } = status ?? {};
     for (const { number } of [...attempts, ...former.flatMap((instance) => instance.attempts)].filter(hasRun)) {
-      const isThere = before.some((child) => groupOf(child.job) === groupOf(id) && child.attempt === number);
+      const isThere = before.some((child) => groupOf(child.job) === groupOf(id) && covers(child, number));
       if (!isThere) gone.push([...path, attemptName(groupOf(id), number)].join("/"));
     }
   }
 }
+
+/** A child WorkflowRun that Retries have continued also has the Runs of those later attempts. */
+const covers = ({ attempt, object }: Child<Run | WorkflowRun>, number: number): boolean =>
+  attempt === number || (attempt < number && "workflowRef" in object.spec && (object.status?.attempt ?? 1) > 1);
 
 const attemptName = (id: string, attempt: number) => `${id} (attempt ${attempt})`;
 

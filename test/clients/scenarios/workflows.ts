@@ -14,6 +14,25 @@ const gated = (runtime: string) => ({
 });
 
 export const scenarios: Scenarios = {
+  async "a failed job is skipped with a supplied output"({ client, admin, runtime, unique }) {
+    const workflow = unique("migrate");
+    await store(admin, workflow, {
+      outputs: { version: { value: expression("jobs.migrate.outputs.version") } },
+      jobs: { migrate: { "runs-on": runtime, outputs: { version: "1" }, steps: [{ name: "apply", run: "exit 1" }] } },
+    });
+    const { name } = await client.runWorkflow(workflow);
+    await expect(client.skipWorkflowJob(name, "other")).rejects.toMatchObject({
+      code: "InvalidArgument",
+      reason: "NothingToSkip",
+    });
+    await client.skipWorkflowJob(name, "migrate", { outputs: { version: "2" }, message: "done by hand" });
+    expect(await client.waitForWorkflowRun(name)).toMatchObject({
+      succeeded: true,
+      outputs: { version: "2" },
+      jobs: { migrate: { reason: "SkippedByUser", message: expect.stringContaining("done by hand") } },
+    });
+  },
+
   async "a failed run is retried with another input, and returns its outputs, log and artifacts"(context) {
     const { client, admin, runtime, unique, directory, shell, usesGateway } = context;
     const [workflow, key, labels] = [unique("build"), unique("key"), { batch: unique("batch") }];

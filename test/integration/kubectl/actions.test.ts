@@ -163,7 +163,7 @@ test("an action cannot be changed, but can be deleted", async () => {
 
 test("an action with an unknown value is created, because other versions may know it, and gets a result", async () => {
   await begin("skipped", sleeping, "Running");
-  expect((await ask("skipped", "action: Skip")).output).toBe(
-    "Failed UnsupportedAction: this controller does not support the action Skip",
+  expect((await ask("skipped", "action: Rewind")).output).toBe(
+    "Failed UnsupportedAction: this controller does not support the action Rewind",
   );
 });

@@ -110,6 +110,15 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
   scenes: [
     ...shared.needs,
     ...shared.queue(),
+    {
+      ...scene({
+        name: "a job that continues its child",
+        spec: { jobs: { build: call() } },
+        events: ({ value }) => (value === "Queued" ? [{ ...start, startTime: timestamp(now) }] : []),
+      }),
+      start: restoreJobWorkflow({ phase: "Queued" }),
+      hasNeighbours: true,
+    },
     scene({ name: "a job that is a Workflow", spec: { jobs: { build: call() }, timeout }, events }),
     scene({
       name: "a job that is a Workflow, without another name",
@@ -161,7 +170,13 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
       await stage.succeed("first", "test");
     },
     RUNTIME_MISSING: noAction,
-    DUE: noAction,
+    async DUE(stage, { startTime }) {
+      if (startTime === undefined) return;
+      await stage.exists();
+      await stage.setInner({ phase: "Failed", reason: "ExitNonZero", message });
+      await stage.until(async () => (await stage.subject()).status?.phase === "Failed");
+      await stage.ask("Retry");
+    },
     CHILD_SEEN: noAction, // after a while
     CHILD_SUCCEEDED: (stage) => stage.setInner({ phase: "Succeeded" }),
     CHILD_FAILED: (stage) => stage.setInner({ phase: "Failed", reason: "ExitNonZero", message }),

@@ -18,6 +18,7 @@ import {
   noSlot,
   resumedRun,
   retryRequested,
+  skipRequested,
   suspendedRun,
   trueIf,
   turn,
@@ -104,6 +105,7 @@ export function jobScenes<S extends WorkflowStage>(
     scene("a waiting job of a run that times out", cancel, needing),
     scene("a job whose condition is false", { ...trueIf, value: false }, run({ if: "false" })),
     scene("a job whose condition is invalid", invalidIf, run({ if: "fromJSON('{')" })),
+    scene("a job that a user skips", skipRequested, run({ if: "fromJSON('{')" })),
     scene("a job that is not selected", { ...needsSeen, notSelected: "--job" }, from(bySelection)),
     scene("a job that a filter excludes", { ...trueIf, leftOut: "--matrix" }, from(byFilter), "Waiting", id),
     ...(["Succeeded", "Failed", "Cancelled", "Skipped"] as const).map((endedAs) =>
@@ -147,6 +149,12 @@ export const arrangeNeeds: Omit<Arrangements<WorkflowStage, CommonJobEvent>["arr
   async IF_EVALUATED(stage, { dependencies }) {
     await stage.exists();
     if (dependencies.length > 0) await stage.fail("first", "test");
+  },
+  async SKIP_REQUESTED(stage) {
+    await stage.exists();
+    await stage.fail("first", "test");
+    await stage.until(async () => (await stage.subject()).status?.phase === "Failed");
+    await stage.ask("Skip", { skip: { nodeFieldSelector: "job=build" } });
   },
   async RETRY_REQUESTED(stage, { endedAs }) {
     await stage.exists();

@@ -181,6 +181,7 @@ export const workflowActionArrangements = arranged<ActionStage, WorkflowActionEv
     GATE_OUTPUTS_SEEN: reconcile,
     INPUTS_INVALID: reconcile,
     RETRY_PLANNED: reconcile,
+    SKIP_PLANNED: reconcile,
     ARCHIVE_UNAVAILABLE: reconcile,
     ARCHIVE_SEEN: reconcile,
     RUN_RECREATED: reconcile,

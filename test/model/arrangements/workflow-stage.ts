@@ -169,7 +169,7 @@ export class WorkflowStage implements Stage {
     await this.hasChild(id, "test");
     // No pass makes progress until the action can be read.
     this.loses = ({ verb, resource }) => verb === "get" && resource.startsWith("workflowactions");
-    await this.ask("Skip");
+    await this.ask("Rewind");
     await this.succeed(id, "test");
     await this.plane.settle();
     this.loses = () => false;

@@ -14,7 +14,8 @@ export interface Scenario {
 const gateName = "gate";
 const script = (name: string) => ({ name, run: "true" });
 const job = (more: Partial<JobSpec> = {}): JobSpec => ({ "runs-on": "bash", steps: [script("work")], ...more });
-const everyVerb: ActionRequest[] = workflowActionVerbs.map((action) => ({ action }));
+/** A Skip does nothing without a selector. */
+const everyVerb: ActionRequest[] = workflowActionVerbs.filter((verb) => verb !== "Skip").map((action) => ({ action }));
 const theGate = { nodeFieldSelector: `name=deploy/${gateName}` };
 
 export const diamond: Scenario = {

@@ -38,6 +38,12 @@ export function deciding(decisions: Readonly<Record<string, Decide>>, oracle: Or
       ...oracle.check(move),
       ...(event.type === "SUSPENSION_SEEN" ? checkSuspension(move) : []),
       ...claims({
+        "a Skip records its user and outputs, and lets the run continue":
+          event.type !== "SKIP_REQUESTED" ||
+          isDeepStrictEqual(
+            [after.skippedBy, after.outputs, after.continued],
+            [field(event, "user"), field(event, "outputs"), true],
+          ),
         [`the reason is ${reason}`]: reason === undefined || after.reason === reason,
         [`the message is ${message}`]: message === undefined || isSameMessage(after.message, message),
       }),
@@ -110,6 +116,7 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
     const isFull = [jobs, instances].some((each) => each?.limit !== undefined && each.running >= each.limit);
     return isFull || isBackingOff || isSuspended || isAboutToEnd ? ["stays"] : undefined;
   },
+  SKIP_REQUESTED: (_, event) => ["Skipped", "SkippedByUser", (event as EventOf<"SKIP_REQUESTED">).message],
   RETRY_REQUESTED: () => ["Waiting"],
 });
 

@@ -7,7 +7,7 @@ const terminal = ["Succeeded", "Failed"];
 /** For each event, in priority order, the reason that the action gets, or false if the event is ignored. */
 const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string | false | undefined } = {
   TARGET_SEEN({ uid, wantedUid, deletionTimestamp, verb, hasArchive, hasRecreated }) {
-    if (hasArchive && verb === "Retry" && wantedUid && !hasRecreated) return false;
+    if (hasArchive && ["Retry", "Skip"].includes(verb) && wantedUid && !hasRecreated) return false;
     return !(uid && ["", uid].includes(wantedUid) && !deletionTimestamp) && "WorkflowNotFound";
   },
   ARCHIVE_UNAVAILABLE: () => "ArchiveUnavailable",
@@ -17,7 +17,7 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
     return (holder.deletedAt ? now >= holder.deletedAt + 10 * 60_000 : !holder.isPlaceholder) && "NameCollision";
   },
   REQUEST_SEEN({ verb, phase }) {
-    if (verb === "Retry") return false;
+    if (["Retry", "Skip"].includes(verb)) return false;
     if (!["Suspend", "Resume", "Stop", "Terminate"].includes(verb)) return "UnsupportedAction";
     return terminal.includes(phase) && "WorkflowCompleted";
   },
@@ -49,6 +49,13 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
     if (missingArtifact) return "ArtifactMissing";
     if (cannotContinue) return "CannotContinueJob";
     return input !== undefined && addedBytes > 0 && addedBytes > freeBytes && "InvalidInputs";
+  },
+  SKIP_PLANNED({ parent, phase, hasJobs, hasWorkflow, jobIds, dependent, gate, invalidOutputs, missingArtifact }) {
+    if (parent) return "NothingToSkip";
+    if (!terminal.includes(phase)) return "WorkflowNotCompleted";
+    if (!(hasJobs && hasWorkflow && jobIds[0])) return "NothingToSkip";
+    if (dependent || gate) return "CannotSkipJob";
+    return invalidOutputs ? "InvalidOutputParameters" : missingArtifact !== undefined && "ArtifactMissing";
   },
   RUN_RECREATED: () => undefined,
   RUN_REFUSED: () => "ChildRefused",

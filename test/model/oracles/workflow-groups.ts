@@ -69,7 +69,7 @@ const jobMatrixRules: Oracle = {
   terminal: ends,
   handles: {
     ...reopenable,
-    Waiting: always("CANCEL", "NEEDS_SEEN", "IF_EVALUATED", "CANNOT_START", "MATRIX_RESOLVED"),
+    Waiting: always("SKIP_REQUESTED", "CANCEL", "NEEDS_SEEN", "IF_EVALUATED", "CANNOT_START", "MATRIX_RESOLVED"),
     Running: always("INSTANCES_SEEN"),
   },
   leadsTo: {
@@ -101,7 +101,15 @@ const jobWorkflowRules: Oracle = {
   terminal: ends,
   handles: {
     ...reopenable,
-    Waiting: always("CANCEL", "NEEDS_SEEN", "IF_EVALUATED", "GROUP_NOT_HELD", "CANNOT_START", "INPUTS_RESOLVED"),
+    Waiting: always(
+      "SKIP_REQUESTED",
+      "CANCEL",
+      "NEEDS_SEEN",
+      "IF_EVALUATED",
+      "GROUP_NOT_HELD",
+      "CANNOT_START",
+      "INPUTS_RESOLVED",
+    ),
     Queued: always("CANCEL", "SLOTS_SEEN", "RUNTIME_MISSING", "DUE"),
     Running: {
       ...always("CHILD_SUCCEEDED", "CHILD_FAILED", "NAME_TAKEN", "CANCEL", "CHILD_REFUSED", "CHILD_MISSING"),
@@ -131,6 +139,8 @@ const jobWorkflowRules: Oracle = {
         event.type !== "RUNTIME_MISSING" || after.reason === "RuntimeNotFound",
       "a job reports exactly what its child waits for":
         event.type !== "CHILD_SEEN" || after.reason === waitReason(event),
+      "a continued child is not created":
+        event.type !== "DUE" || effects.includes("createChild") === !field(event, "startTime"),
       "a job at work names its child": !isActive(after) || has(after, "workflowRunName"),
       "a child is ordered only of a job that is recorded as Running":
         !effects.includes("createChild") || after.phase === "Running",

@@ -140,6 +140,7 @@ const jobRules: Oracle = {
   handles: {
     ...reopenable,
     Waiting: always(
+      "SKIP_REQUESTED",
       "CANCEL",
       "NEEDS_SEEN",
       "IF_EVALUATED",

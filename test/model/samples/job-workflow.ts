@@ -13,7 +13,10 @@ const samples: Samples<JobWorkflowEvent> = {
   ...queueSamples,
   INPUTS_RESOLVED: [{ type: "INPUTS_RESOLVED", now: at(1) }],
   RUNTIME_MISSING: [{ type: "RUNTIME_MISSING", message }],
-  DUE: [{ type: "DUE", workflowRunName, now: at(2) }],
+  DUE: [
+    { type: "DUE", workflowRunName, now: at(2) },
+    { type: "DUE", workflowRunName, startTime: "2025-07-06T12:00:02.000000Z", now: at(2) },
+  ],
   CHILD_SEEN: [
     { type: "CHILD_SEEN", startTime: "2025-07-06T12:00:03.000000Z" },
     { type: "CHILD_SEEN", startTime: "2025-07-06T12:00:03.000000Z", wait: { reason: "RuntimeNotFound", message } },

@@ -18,6 +18,7 @@ export const invalidIf = {
 export const trueIf = { ...invalidIf, value: true };
 export const failedNeed = { ...invalidIf, value: false, dependencies: [{ id: "first", phase: "Failed" }] } as const;
 export const retryRequested = { type: "RETRY_REQUESTED", endedAs: "Failed", runAttempt: 2 } as const;
+export const skipRequested = { type: "SKIP_REQUESTED", user: "ann", outputs: { version: "1" }, message, now } as const;
 
 const cancel = { type: "CANCEL", reason: "TimedOut", message, now: at(25) } as const;
 const cleanupJob = { ...cancel, allowsCleanup: true, checksStatus: true, value: true };
@@ -51,6 +52,7 @@ export const commonJobSamples: Samples<CommonJobEvent> = {
     { ...invalidIf, isSuspended: true },
   ],
   CANNOT_START: [{ type: "CANNOT_START", reason: "ArtifactMissing", message, now }],
+  SKIP_REQUESTED: [skipRequested],
   RETRY_REQUESTED: [retryRequested, { ...retryRequested, endedAs: "Cancelled", matrixAttempt: 5 }],
 };
 

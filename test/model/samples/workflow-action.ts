@@ -45,6 +45,15 @@ export const rerun = {
   addedBytes: 10,
   freeBytes: 10,
 } as const;
+export const skip = {
+  type: "SKIP_PLANNED",
+  ...about,
+  selector: "job=use",
+  phase: "Failed",
+  hasJobs: true,
+  hasWorkflow: true,
+  jobIds: ["use"],
+} as const;
 export const outputs = {
   type: "GATE_OUTPUTS_SEEN",
   gates: [
@@ -62,10 +71,12 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     target,
     ...["", "u", "other"].map((wantedUid) => ({ ...target, uid: "u", wantedUid })),
     { ...target, uid: "u", deletionTimestamp: "2025-07-06T12:00:00Z" },
-    ...[{}, { verb: "Stop" }, { wantedUid: "" }, { hasArchive: false }, { hasRecreated: true }].map((change) => ({
-      ...pinnedRetry,
-      ...change,
-    })),
+    ...[{}, { verb: "Stop" }, { verb: "Skip" }, { wantedUid: "" }, { hasArchive: false }, { hasRecreated: true }].map(
+      (change) => ({
+        ...pinnedRetry,
+        ...change,
+      }),
+    ),
     { ...pinnedRetry, hasRecreated: true, uid: "old" },
   ],
   ARCHIVE_UNAVAILABLE: [{ type: "ARCHIVE_UNAVAILABLE", now }],
@@ -77,7 +88,7 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
       holder: { ...holder, ...change },
     })),
   ],
-  REQUEST_SEEN: ["Stop", "Retry", "Skip"].flatMap((verb) =>
+  REQUEST_SEEN: ["Stop", "Retry", "Skip", "Rewind"].flatMap((verb) =>
     (["Running", "Succeeded", "Failed"] as const).map((phase) => ({ ...request, verb, phase })),
   ),
   RETRY_REQUESTED: [
@@ -117,6 +128,17 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     { ...changed, jobIds: [], outputsUseChangedInputs: true },
     { ...changed, freeBytes: 9 },
     { ...changed, addedBytes: 0, freeBytes: -1 },
+  ],
+  SKIP_PLANNED: [
+    skip,
+    { ...skip, parent: "top", phase: "Running" },
+    { ...skip, phase: "Stopping", hasJobs: false },
+    { ...skip, hasWorkflow: false },
+    { ...skip, jobIds: [], dependent: "b" },
+    { ...skip, dependent: "b" },
+    { ...skip, gate: "a/ask", invalidOutputs: message },
+    { ...skip, invalidOutputs: message, missingArtifact: message },
+    { ...skip, missingArtifact: message },
   ],
   RUN_RECREATED: [{ type: "RUN_RECREATED", ...about, uid: "u" }],
   RUN_REFUSED: [{ type: "RUN_REFUSED", message, now }],

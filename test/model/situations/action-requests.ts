@@ -1,10 +1,12 @@
 /** WorkflowActions with their runs. The observers and the real controllers are tested with the same objects. */
+
 import { causes } from "#api/causes.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { Skip } from "#machines/workflow-action/facts.ts";
 import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
-import { denial, outputs, request, rerun, resume, retry, stop } from "../samples/workflow-action.ts";
+import { denial, outputs, request, rerun, resume, retry, skip, stop } from "../samples/workflow-action.ts";
 
 export const workflow: WorkflowSpec = {
   inputs: { region: { type: "string", default: "north" } },
@@ -69,7 +71,54 @@ const badInput = 'spec.retry.inputs.zone: Workflow "ci" has no input "zone". Ava
 /** Outputs that fill the status. */
 const large = Object.fromEntries(Array.from({ length: 50 }, (_, n) => [`o${n}`, "é".repeat(8000)]));
 
+/** A Skip in a run in which every job has failed. */
+function skipping(facts: Partial<Skip>, rejection?: string, outputParameters = {}): RequestCase {
+  const event = { ...skip, ...facts };
+  const bad = { phase: "Failed" } as const;
+  return {
+    status: { phase: event.phase, jobs: { a: bad, make: bad, use: bad } },
+    spec: { action: "Skip", skip: { nodeFieldSelector: event.selector, outputParameters } },
+    ...(event.parent && { isNested: true }),
+    ...(!event.hasWorkflow && { lostWorkflow: true }),
+    reports: [event],
+    ...(rejection && { rejection }),
+  };
+}
+const invalidOutputs = 'job use has no output "no" (available outputs: none)';
+const skippedArtifact =
+  'step "one" of job "use" needs artifact "dist" from job "make", but a skipped job has no artifacts';
+
 export const requestCases: Readonly<Record<string, RequestCase>> = {
+  "a Skip": skipping({}),
+  "a Skip in a nested run": skipping(
+    { parent: "top" },
+    "WorkflowRun ci was started by a job of WorkflowRun top; skip the calling job in the top-level run instead",
+  ),
+  "a Skip before the end": skipping(
+    { phase: "Running" },
+    "WorkflowRun ci has not ended; wait for it to finish, or stop it first",
+  ),
+  "a Skip without the saved Workflow": skipping(
+    { hasWorkflow: false, jobIds: [] },
+    "the saved copy of the Workflow for WorkflowRun ci no longer exists; create a new WorkflowRun",
+  ),
+  "a Skip with a blank selector": skipping(
+    { selector: " ", jobIds: [] },
+    "no job is selected; set spec.skip.nodeFieldSelector",
+  ),
+  "a Skip of a job and its dependent": skipping(
+    { selector: "job!=a", jobIds: ["make", "use"], dependent: "use", missingArtifact: skippedArtifact },
+    "job use depends on another selected job, so it must run again; skip only the earlier job",
+  ),
+  "a Skip of a gate": skipping(
+    { selector: "job=a", jobIds: ["a"], gate: "a/ask" },
+    "a Skip cannot pass gate a/ask, because the gate was not approved or has outputs",
+  ),
+  "a Skip with an undeclared output": skipping({ invalidOutputs }, invalidOutputs, { no: "1" }),
+  "a Skip of a job whose artifact is needed": skipping(
+    { selector: "job=make", jobIds: ["make"], missingArtifact: skippedArtifact },
+    skippedArtifact,
+  ),
   "a Stop": { status: atGate, spec: { action: "Stop" }, reports: [{ ...stop, waiting, matching: waiting }] },
   "a misspelled action": {
     status: running,

@@ -75,6 +75,15 @@ testObservers("job-workflow", {
         { type: "DUE", batchName: nameOf(status), now },
       ],
     }),
+    "a Retry has kept the child"(fields) {
+      if (fields.phase !== "Queued") return undefined;
+      const opened = { runAttempt: 2, attempt: fields.attempt ?? 1, call: { name: "kept", rootAttempt: 2 } };
+      const status: JobStatus = { ...fields, phase: "Queued", opened };
+      return {
+        seen: jobContextOf(status, child({ ...status, workflowRunName: "kept" }, { phase: "Failed" })),
+        reports: [slotsSeen(status), { type: "DUE", workflowRunName: "kept", startTime: timestamp(now), now }],
+      };
+    },
     ...phases(["Running", "Stopping"], jobContextOf, {
       "the child was just requested": [{ plan, stored: undefined }],
       "the child is missing": [{ plan }, missing],

@@ -43,7 +43,7 @@ export function decisionRules(world: World): Rule {
 
   return {
     change: onRunUpdate((flow, old) => {
-      if (attemptOf(flow) > attemptOf(old)) return;
+      if (attemptOf(flow) > attemptOf(old)) return void stopped.delete(flow.metadata.uid);
       noteStop(flow, old);
       for (const job of jobsOf(world, old)) {
         const next = flow.status?.jobs?.[job.key];

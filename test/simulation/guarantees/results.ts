@@ -37,7 +37,9 @@ export function resultRules(world: World): Rule {
     if (status.phase !== "Skipped" || key !== id) return false;
     if (status.reason !== "ConditionNotMet" && status.reason !== "NeedsNotSucceeded") return false;
     const dependencies = dependenciesOf(definitionOf(world, flow).jobs, id);
-    const success = dependencies.every((need) => flow.status?.jobs?.[need]?.phase !== "Skipped");
+    const success = dependencies.every(
+      (need) => flow.status?.jobs?.[need]?.phase !== "Skipped" || flow.status.jobs[need].continued,
+    );
     return conditionValue(spec.if, { success, failure: false, cancelled: false }) !== true;
   }
 
@@ -66,6 +68,8 @@ export function resultRules(world: World): Rule {
   }
 
   function checkEnd(flow: WorkflowRun, job: JobView): void {
+    // retries.ts checks the Skip that has ended this job.
+    if (job.status.reason === "SkippedByUser") return;
     const steps = allStepsOf(world, job);
     if (job.status.phase === "Succeeded") checkDone(job.subject, unfinishedWork(flow, job));
     for (const { subject, spec, status } of [job, ...steps].filter(({ status }) => status.continued)) {

@@ -28,8 +28,8 @@ export interface StepView {
 export const isInProgress = ({ phase }: { readonly phase: string }): boolean =>
   phase === "Running" || phase === "Suspended" || phase === "Stopping";
 
-export const hasPassed = ({ phase, continued }: JobStatus | StepStatus): boolean =>
-  phase === "Succeeded" || (phase === "Failed" && continued === true);
+export const hasPassed = ({ phase, reason, continued }: JobStatus | StepStatus): boolean =>
+  phase === "Succeeded" || ((phase === "Failed" || reason === "SkippedByUser") && continued === true);
 
 export const attemptOf = ({ status }: Pick<WorkflowRun, "status"> | JobView): number => status?.attempt ?? 1;
 
@@ -126,3 +126,11 @@ export const jobsWithNewPhase = (world: World, flow: WorkflowRun, old: WorkflowR
   attemptOf(flow) > attemptOf(old)
     ? []
     : jobsOf(world, flow).filter(({ key, status }) => status.phase !== old.status?.jobs?.[key]?.phase);
+
+/** Returns the options with which the calling job has asked a child run for its current attempt. */
+export function retryOfCaller(world: World, { metadata, status }: WorkflowRun): WorkflowActionSpec["retry"] {
+  const caller = world.lastVersion(workflowRuns, metadata.ownerReferences?.[0]?.name ?? "");
+  return Object.values(caller?.status?.jobs ?? {})
+    .map(({ opened }) => opened?.call)
+    .find((call) => call?.name === metadata.name && call.rootAttempt === status?.rootAttempt);
+}

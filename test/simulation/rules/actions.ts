@@ -6,6 +6,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import type { Change } from "#apiserver/index.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
+import { retryOfCaller } from "../guarantees/views.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
@@ -143,11 +144,13 @@ function hasSuccessor(world: World, uid: string, status: WorkflowRunStatus | und
 }
 
 /** Returns the changes in a write that only users can request. */
-function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | undefined, world: World): Effect[] {
+function effects(flow: WorkflowRun, old: WorkflowRunStatus | undefined, world: World): Effect[] {
+  const { status, metadata } = flow;
   if (status === undefined) return [];
   const found: Effect[] = [];
   const isAgain = (status.attempt ?? 1) > (old?.attempt ?? 1);
-  if (isAgain) return [{ what: `attempt ${status.attempt}`, by: ["Retry"] }];
+  if (isAgain && status.rootAttempt !== old?.rootAttempt && retryOfCaller(world, flow)) return [];
+  if (isAgain) return [{ what: `attempt ${status.attempt}`, by: ["Retry", "Skip"] }];
   const specChanged = status.observedSpecSuspend !== old?.observedSpecSuspend;
   if (status.suspended && !old?.suspended && !specChanged) found.push({ what: "suspended", by: ["Suspend"] });
   if (!status.suspended && old?.suspended && !specChanged) found.push({ what: "resumed", by: ["Resume"] });

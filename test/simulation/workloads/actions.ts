@@ -1,9 +1,10 @@
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
-import { workflowActions, workflowRuns } from "#api/resources.ts";
+import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { generateRetry } from "#test/workflows/generator/retry.ts";
+import { generateRetry, generateSkip } from "#test/workflows/generator/retry.ts";
+import { outputNames } from "#test/workflows/interpreter/skip.ts";
 import type { Dice } from "../dice.ts";
 import { allStepsOf, jobsOf } from "../guarantees/views.ts";
 import type { Person } from "./person.ts";
@@ -55,12 +56,21 @@ export async function retryRun(person: Person): Promise<void> {
   if (flow === undefined) return;
   await create(person, {
     workflowRef: { name: flow.metadata.name },
-    action: "Retry",
-    retry: randomRetry(person.dice, flow),
+    ...randomRecovery(person, flow),
   });
 }
 
-export function randomRetry(dice: Dice, { spec, status }: WorkflowRun): NonNullable<WorkflowActionSpec["retry"]> {
+/** Returns a Retry or a Skip. */
+export function randomRecovery({ world, dice }: Person, flow: WorkflowRun): Omit<WorkflowActionSpec, "workflowRef"> {
+  const failed = jobsOf(world, flow).filter(({ status }) => status.phase === "Failed");
+  const skips = world.faults.dice("skips");
+  if (failed.length === 0 || skips.chance(0.8)) return { action: "Retry", retry: randomRetry(dice, flow) };
+  const { key, spec } = skips.pick(failed);
+  const called = world.lastVersion(workflows, spec.uses ?? "")?.spec;
+  return { action: "Skip", skip: generateSkip(skips, key, outputNames(spec, called)) };
+}
+
+function randomRetry(dice: Dice, { spec, status }: WorkflowRun): NonNullable<WorkflowActionSpec["retry"]> {
   const all = Object.keys(status?.jobs ?? {});
   const failed = all.filter((id) => status?.jobs?.[id]?.phase === "Failed");
   // Only generated Workflows declare the inputs that a generated Retry sets.
@@ -134,7 +144,7 @@ async function create(person: Person, spec: WorkflowActionSpec): Promise<void> {
 }
 
 function wish(dice: Dice, jobs: readonly string[]): Omit<WorkflowActionSpec, "workflowRef"> {
-  const action = dice.weighted({ Suspend: 4, Resume: 8, Stop: 2.5, Terminate: 0.8, Retry: 2, Skip: 0.2 });
+  const action = dice.weighted({ Suspend: 4, Resume: 8, Stop: 2.5, Terminate: 0.8, Retry: 2, Rewind: 0.2 });
   switch (action) {
     case "Resume": {
       if (dice.chance(0.5)) return { action };

@@ -1,7 +1,7 @@
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import type { SimArchive } from "../sim-archive.ts";
 import type { World } from "../world.ts";
-import { randomRetry } from "./actions.ts";
+import { randomRecovery } from "./actions.ts";
 import { Person } from "./person.ts";
 
 /** Retries archived runs, reuses their names and restarts the database, until the faults end. */
@@ -18,7 +18,7 @@ export function useArchive(world: World, archive: SimArchive): void {
       await person.create(workflowRuns, { metadata: { name }, spec: { jobs, timeout: "5s" } });
     }
     for (let count = dice.int(1, 2); count > 0; count--) {
-      const spec = { workflowRef: { name, uid }, action: "Retry", retry: randomRetry(dice, workflowRun) };
+      const spec = { workflowRef: { name, uid }, ...randomRecovery(person, workflowRun) };
       await person.create(workflowActions, { metadata: { name: person.name("again") }, spec });
     }
   }

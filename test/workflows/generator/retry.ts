@@ -3,6 +3,7 @@ import type { Dice } from "#test/simulation/dice.ts";
 import { generateInputs } from "./inputs.ts";
 
 export type RetrySpec = NonNullable<WorkflowActionSpec["retry"]>;
+export type SkipSpec = NonNullable<WorkflowActionSpec["skip"]>;
 
 /** The IDs of a finished run's jobs and matrix instances. */
 export interface RetryTargets {
@@ -30,5 +31,15 @@ export function generateRetry(dice: Dice, { all, failed, hasInputs }: RetryTarge
     ...options,
     nodeFieldSelector: dice.chance(0.1) ? "type=Job" : dice.pick([`name=${id}`, `job=${id.split(".")[0]}`]),
     ...(dice.chance(failed.includes(id) ? 0.5 : 0.9) && { restartSuccessful: true }),
+  };
+}
+
+/** Generates a Skip of a job or an instance. Most Skips supply the declared outputs, with a value that can also be a matrix. */
+export function generateSkip(dice: Dice, id: string, outputs: readonly string[]): SkipSpec {
+  const supplied = dice.chance(id.includes(".") ? 0.5 : 0.9) ? outputs : [];
+  return {
+    nodeFieldSelector: `name=${id}`,
+    outputParameters: Object.fromEntries(supplied.map((name) => [name, "[7]"])),
+    message: "done by hand",
   };
 }

@@ -1,8 +1,9 @@
 import { Dice } from "#test/simulation/dice.ts";
 import { interpret } from "../interpreter/interpret.ts";
+import { outputNames } from "../interpreter/skip.ts";
 import type { Attempt, Scenario, TimedAction } from "../scenario.ts";
-import { generateProgram, type ProgramOptions } from "./program.ts";
-import { generateRetry } from "./retry.ts";
+import { generateProgram, type Program, type ProgramOptions } from "./program.ts";
+import { generateRetry, generateSkip } from "./retry.ts";
 
 /** Generates a program and its users. The interpreter aims the actions at a running attempt, and the Retries at failed jobs. */
 export function generateScenario(seed: number, options: ProgramOptions): Scenario {
@@ -24,8 +25,16 @@ export function generateScenario(seed: number, options: ProgramOptions): Scenari
       return { program, attempts: options.replacesPods ? withPodReplacements(seed, attempts) : attempts };
     const all = Object.keys(jobs).sort();
     const failed = all.filter((id) => jobs[id]?.phase === "Failed");
-    start = { retry: generateRetry(dice, { all, failed, hasInputs: program.run.workflowRef !== undefined }) };
+    start =
+      failed.length > 0 && dice.chance(0.25)
+        ? skipOf(dice, program, dice.pick(failed))
+        : { retry: generateRetry(dice, { all, failed, hasInputs: program.run.workflowRef !== undefined }) };
   }
+}
+
+function skipOf(dice: Dice, { run, workflows }: Program, id: string): Attempt {
+  const job = (run.jobs ?? workflows[run.workflowRef?.name ?? ""]?.jobs)?.[id.replace(/\..*/, "")] ?? {};
+  return { skip: generateSkip(dice, id, outputNames(job, workflows[job.uses ?? ""])) };
 }
 
 /** The workspace of a finished job is not saved, so Pods stay if a later Retry continues from a failed step. */

@@ -1,10 +1,12 @@
 /** A reference interpreter for workflows. It is written from the manual, and must not import the controller's decisions. */
+
 import type { Dice } from "#test/simulation/dice.ts";
 import type { AttemptOutcome, JobOutcome } from "../facts.ts";
 import type { Attempt, Scenario } from "../scenario.ts";
 import { defaultOutputs, mayApprove } from "./gate.ts";
 import { hasCleanupJobsLeft, runWorkflow } from "./jobs.ts";
 import { applyRetry } from "./retry.ts";
+import { applySkip } from "./skip.ts";
 import {
   canStartWork,
   type Environment,
@@ -34,9 +36,12 @@ export function interpret({ program, attempts }: Scenario, dice: Dice, latencyMs
   const outcomes: AttemptOutcome[] = [];
   let durationMs = 0;
   for (const [index, attempt] of attempts.entries()) {
-    const { retry = {} } = attempt;
+    const { retry = {}, skip } = attempt;
     const canRetry = retry.restartSuccessful || outcomes.findLast((outcome) => outcome.jobs)?.phase === "Failed";
-    const next = index === 0 ? stored : canRetry && applyRetry(program, stored, retry, applied);
+    const next =
+      index === 0
+        ? stored
+        : canRetry && (skip ? applySkip(program, stored, skip, applied) : applyRetry(program, stored, retry, applied));
     if (!next) {
       outcomes.push({ phase: "RetryRejected" });
       continue;

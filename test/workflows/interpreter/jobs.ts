@@ -21,6 +21,12 @@ import { hasInputs, type Instance, runAttempt } from "./work.ts";
 
 const interrupted: JobResult = { phase: "Skipped", isInterrupted: true };
 
+/** A job that does not start leaves what a Retry has kept for the next Retry. */
+const unusedWork = (run: RunState, key: string) => ({
+  ...run.continuedJobs.get(key),
+  called: run.continuedCalls.get(key)?.last,
+});
+
 /** Runs the jobs that have no result yet. */
 export function* runWorkflow(state: RunState): Task<JobResult> {
   const { workflow, jobs, time } = state;
@@ -35,7 +41,7 @@ export function* runWorkflow(state: RunState): Task<JobResult> {
     const lastAttempt = run.attempts.get(id);
     if (lastAttempt !== undefined) run.attempts.set(id, lastAttempt + 1);
     const result = hasTurn ? yield* runJob(run, id, job) : interrupted;
-    jobs.set(id, { ...run.continuedJobs.get(instanceKey(id)), ...result });
+    jobs.set(id, { ...unusedWork(run, instanceKey(id)), ...result });
   }
   yield allOf(...Object.entries(workflow.jobs).map(([id, job]) => time.spawn(finish(id, job))));
   member.leave();
@@ -108,6 +114,8 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
     return { phase: "Succeeded", isEmptyMatrix: true };
   }
   let hasFailed = false;
+  /** Whether fail-fast came before any other request to stop. */
+  let failedFast = false;
   const isCancelled = anyOf(whole.isCancelled, () => failsFast && hasFailed);
   function* finish(matrix: Contexts, index: number): Task {
     if (results[index]) return;
@@ -116,10 +124,12 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
     const key = instanceKey(id, matrix);
 
     const result = yield* runInstance({ ...whole, key, contexts, isCancelled, limits });
+    const isFailFastVictim = failedFast && !result.isReplaced && ["Cancelled", "Skipped"].includes(result.phase);
     if (failsFast && hasFailed) run.applied.add("matrix: fail-fast");
     hasFailed ||= conclusionOf(result) === "failure" && !result.isReplaced;
+    failedFast ||= failsFast && hasFailed && !whole.isCancelled();
 
-    results[index] = { ...run.continuedJobs.get(key), ...result, matrix };
+    results[index] = { ...unusedWork(run, key), ...result, matrix, isFailFastVictim };
   }
   yield allOf(...combinations.map((matrix, index) => run.time.spawn(finish(matrix, index))));
   const instances = results.map(required);

@@ -26,6 +26,7 @@ export function applyRetry(
   old: StoredRun,
   retry: RetrySpec,
   applied: Set<string>,
+  isCalled = false,
 ): StoredRun | undefined {
   const { workflow } = old;
   const inputs = resolveInputs(declarationsOf(workflow), { ...old.inputs, ...retry.inputs });
@@ -45,7 +46,7 @@ export function applyRetry(
   const isWanted = (id: string) => holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
   const mustSucceed = (id: string) => (hasStatusFunction(specOf(id).if) ? [] : dependenciesOf(workflow, id));
   const isExcluded = (id: string) =>
-    resultOf(id).phase === "Skipped" && ![id, ...mustSucceed(id)].map(resultOf).some(isUnfinished) && !isWanted(id);
+    neverRan(resultOf(id)) && ![id, ...mustSucceed(id)].map(resultOf).some(isUnfinished) && !isWanted(id);
   const candidates = ids.filter((id) => !isExcluded(id));
 
   const changedInputs = Object.keys(inputs).filter((name) => inputs[name] !== old.inputs[name]);
@@ -57,7 +58,7 @@ export function applyRetry(
   );
   const recomputed = ids.filter((id) => usesChange(specOf(id).strategy));
   const gated = ids.filter((id) => {
-    if (resultOf(id).phase === "Skipped" || !hasGate(program, specOf(id))) return false;
+    if (neverRan(resultOf(id)) || !hasGate(program, specOf(id))) return false;
     const causes = [...changed, ...recomputed.filter((other) => other !== id)];
     return [...causes, ...dependentsOf(causes)].some((affected) => dependenciesOf(workflow, affected).includes(id));
   });
@@ -73,9 +74,9 @@ export function applyRetry(
     ),
   );
   const requested = [...selected, ...changed, ...recomputed];
-  if (requested.length === 0) return undefined;
+  if (requested.length === 0) return isCalled ? current : undefined;
 
-  const isNewlyWanted = (id: string) => resultOf(id).phase === "Skipped" && !resultOf(id).isInterrupted && isWanted(id);
+  const isNewlyWanted = (id: string) => neverRan(resultOf(id)) && !resultOf(id).isInterrupted && isWanted(id);
   const cleanup = candidates.filter(
     (id) => isNewlyWanted(id) || resultOf(id).ranForStop || isCleanupJob(current, specOf(id)),
   );
@@ -104,33 +105,48 @@ export function applyRetry(
       }
     }
   }
-  for (const id of retry.fromFailedStep ? ids.filter((each) => !next.jobs.has(each)) : []) {
+  for (const id of ids.filter((each) => !next.jobs.has(each))) {
     if (!dependents.includes(id) && !isWanted(id)) continue;
     const isStale =
       changedInputs.length > 0 || dependents.includes(id) || (cleanup.includes(id) && "strategy" in specOf(id));
     const isWhole = [...changed, ...dependents, ...gated, ...cleanup].includes(id);
     const remaining =
       recomputed.includes(id) && !isWhole && tryEvaluate(() => expandMatrix(specOf(id), runContexts(current)));
-    for (const result of resultOf(id).instances ?? [resultOf(id)]) {
+    for (const [index, result] of (resultOf(id).instances ?? [resultOf(id)]).entries()) {
       const key = instanceKey(id, result.matrix);
       if (remaining && !remaining.some((matrix) => instanceKey(id, matrix) === key)) continue;
       if (result.phase === "Succeeded" || next.keptInstances.has(key)) continue;
+      if (result.called) {
+        const { failedItems = false, fromFailedStep = false, restartSuccessful } = retry;
+        const startsAgain =
+          [...changed, ...dependents, ...gated, ...(result.matrix ? cleanup : [])].includes(id) ||
+          (remaining && instanceKey(id, remaining[index]) !== key) ||
+          JSON.stringify(specOf(id).with ?? {}).includes("run.attempt") ||
+          (restartSuccessful && !failedItems && !fromFailedStep);
+        const inner =
+          !startsAgain && applyRetry(program, result.called, { failedItems, fromFailedStep }, applied, true);
+        if (inner) next.continuedCalls.set(key, { last: result.called, next: inner });
+        else if (fromFailedStep) return undefined;
+      }
+      if (!retry.fromFailedStep) continue;
       const { steps, isIntact } = stepsToKeep(program, specOf(id).steps ?? [], result);
       const { workspace } = result;
       if (workspace && isIntact && !isStale && specOf(id).isolation !== "Pod") {
         if (anyStepRan(steps)) applied.add("Retry: keeps the steps before a failed step");
         next.continuedJobs.set(key, { steps, workspace, artifacts: workspace.artifacts });
-      } else if (anyStepRan(steps) || result.hasCalled) {
+      } else if (anyStepRan(steps)) {
         applied.add("Retry: a job cannot continue");
         return undefined;
       }
     }
   }
-  if (lacksKeptArtifact(old, next)) return undefined;
+  if (!isCalled && lacksKeptArtifact(old, next)) return undefined;
   if (next.jobs.size > 0) applied.add("Retry: keeps a job");
   if (next.keptInstances.size > 0) applied.add("Retry: keeps an instance");
   return next;
 }
+
+const neverRan = (result: JobResult): boolean => conclusionOf(result) === "skipped";
 
 function isCleanupJob(run: StoredRun, job: JobSpec): boolean {
   return (["Failed", "Cancelled"] as const).some((phase) => {
@@ -144,11 +160,11 @@ function isCleanupJob(run: StoredRun, job: JobSpec): boolean {
 }
 
 /** Reports whether a step that is expected to start names an artifact that a kept job has not produced. */
-function lacksKeptArtifact(old: StoredRun, { workflow, jobs: kept }: StoredRun): boolean {
+export function lacksKeptArtifact(old: StoredRun, { workflow, jobs: kept }: StoredRun): boolean {
   const canSkip = (id: string) =>
     kept.has(id) ? conclusionOf(required(kept.get(id))) !== "success" : workflow.jobs[id]?.if !== undefined;
   const mayStaySkipped = (id: string) =>
-    old.jobs.get(id)?.phase === "Skipped" && [id, ...dependenciesOf(workflow, id)].some(canSkip);
+    neverRan(required(old.jobs.get(id))) && [id, ...dependenciesOf(workflow, id)].some(canSkip);
   return Object.entries(workflow.jobs)
     .filter(([id, job]) => !kept.has(id) && !job.batch && !mayStaySkipped(id))
     .flatMap(([, job]) => downloadsOf(job))
@@ -160,7 +176,7 @@ function lacksKeptArtifact(old: StoredRun, { workflow, jobs: kept }: StoredRun):
     });
 }
 
-function hasGate(program: Program, { uses = "", steps = [] }: JobSpec): boolean {
+export function hasGate(program: Program, { uses = "", steps = [] }: JobSpec): boolean {
   const called = Object.values(program.workflows[uses]?.jobs ?? {});
   return steps.some((step) => step.suspend) || called.some((job) => hasGate(program, job));
 }

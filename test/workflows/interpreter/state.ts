@@ -11,7 +11,7 @@ export type Phase = "Succeeded" | "Failed" | "Cancelled" | "Skipped";
 export interface Result {
   readonly phase: Phase;
   readonly outputs?: Strings;
-  /** `continue-on-error` applies. */
+  /** `continue-on-error` applies, or a user has skipped the job. */
   readonly isTolerated?: boolean;
   /** Some of the work was rejected or replaced, so `retry` does not apply. */
   readonly isFinal?: boolean;
@@ -45,7 +45,10 @@ export interface JobResult extends Result {
   /** The execution that stored each artifact, by the artifact's name. */
   readonly artifacts?: Strings;
   readonly workspace?: Workspace;
-  readonly hasCalled?: boolean;
+  /** The last attempt of the job's child run. */
+  readonly called?: StoredRun | undefined;
+  /** `fail-fast` cancelled or skipped the instance. */
+  readonly isFailFastVictim?: boolean;
   readonly matrix?: Contexts;
   readonly isEmptyMatrix?: boolean;
   readonly instances?: readonly JobResult[];
@@ -88,6 +91,8 @@ export interface RunState extends Environment {
   readonly continuedBatches: Set<string>;
   /** What the jobs and instances that continue from their failed step have kept, by {@link instanceKey}. */
   readonly continuedJobs: Map<string, KeptWork>;
+  /** The child runs that a Retry continues, by {@link instanceKey}. */
+  readonly continuedCalls: Map<string, ContinuedCall>;
   /** The highest attempt number of each job and its instances. A Retry continues from there. */
   readonly attempts: Map<string, number>;
   readonly waitingGates: Set<Gate>;
@@ -114,6 +119,11 @@ export interface Workspace {
   isPodStarting: boolean;
   /** Whether the job is on a Pod that has replaced the original Pods. */
   hasNewPod?: boolean;
+}
+
+interface ContinuedCall {
+  readonly last: StoredRun;
+  readonly next: StoredRun;
 }
 
 export type KeptWork = Required<Pick<JobResult, "steps" | "workspace" | "artifacts">>;
@@ -148,7 +158,7 @@ export const canStartWork =
 const outcomes = { Succeeded: "success", Failed: "failure", Cancelled: "cancelled", Skipped: "skipped" } as const;
 
 export const conclusionOf = ({ phase, isTolerated }: Result) =>
-  phase === "Failed" && isTolerated ? "success" : outcomes[phase];
+  phase !== "Cancelled" && isTolerated ? "success" : outcomes[phase];
 
 function resultValues(result: JobResult): Contexts {
   const { outputs, matrix, phase } = result;
@@ -202,6 +212,7 @@ export const newRunState = (workflow: WorkflowSpec, inputs: Contexts, scheduledT
   keptInstances: new Map<string, JobResult>(),
   continuedBatches: new Set<string>(),
   continuedJobs: new Map<string, KeptWork>(),
+  continuedCalls: new Map<string, ContinuedCall>(),
   attempts: new Map<string, number>(),
   waitingGates: new Set<Gate>(),
   slots: { free: Infinity },

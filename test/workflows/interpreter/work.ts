@@ -1,6 +1,8 @@
 /** One attempt of a job, which runs steps, a Batch or a called Workflow. */
+
 import type { JobBatch, JobSpec } from "#api/kinds/job.ts";
 import { failsAlways } from "#test/simulation/item-worker.ts";
+import { jsonEqual } from "#util/json.ts";
 import { type Contexts, renderAll, type Strings, tryEvaluate } from "./expressions.ts";
 import { downloadsOf, findDownloads } from "./script.ts";
 import { canStartWork, type JobResult, newRunState, type RunState, required } from "./state.ts";
@@ -33,7 +35,7 @@ type RunWorkflow = (run: RunState) => Task<JobResult>;
 
 export function* runAttempt(instance: Instance, attempt: number, runWorkflow: RunWorkflow): Task<JobResult> {
   const { run, job, contexts, isCancelled } = instance;
-  if (job.uses !== undefined) return { ...(yield* runCall(instance, job.uses, runWorkflow)), hasCalled: true };
+  if (job.uses !== undefined) return yield* runCall(instance, job.uses, runWorkflow);
   const env = renderAll({ ...run.workflow.env, ...job.env }, contexts);
   if (job.batch) return yield* runBatch(instance, job.batch, env);
   const kept = run.continuedJobs.get(instance.key);
@@ -53,7 +55,7 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
 }
 
 function* runCall(
-  { run, job, contexts, isCancelled }: Instance,
+  { run, job, key, contexts, isCancelled }: Instance,
   name: string,
   runWorkflow: RunWorkflow,
 ): Task<JobResult> {
@@ -66,9 +68,14 @@ function* runCall(
   }
   const timeoutMs = timeoutOf(workflow);
   const hasTimedOut = run.time.after(timeoutMs && timeoutMs + run.time.drawLatency(1));
+  const fresh = newRunState(workflow, resolveInputs(declarationsOf(workflow), given), run.scheduledTime);
+  const { next = fresh } = run.continuedCalls.get(key) ?? {};
+  run.continuedCalls.delete(key);
+  const called = jsonEqual(next.inputs, fresh.inputs) ? next : fresh;
+  if (called !== fresh) run.applied.add("Retry: continues a called Workflow");
   const result = yield* runWorkflow({
     ...run,
-    ...newRunState(workflow, resolveInputs(declarationsOf(workflow), given), run.scheduledTime),
+    ...called,
     isSuspended: () => !canStartWork(run)(),
     isStopping: anyOf(hasTimedOut, run.time.spawn(propagateStop())),
     hasTimedOut,
@@ -76,7 +83,7 @@ function* runCall(
   });
   if (hasTimedOut()) run.applied.add("job: its called Workflow times out");
   yield run.time.latency();
-  return isCancelled() ? { ...result, phase: "Cancelled" } : result;
+  return { ...result, called, ...(isCancelled() && { phase: "Cancelled" }) };
 }
 
 function* runBatch({ run, key, isCancelled }: Instance, batch: JobBatch, env: Strings): Task<JobResult> {

@@ -19,7 +19,7 @@ export function callArguments(
 ): { readonly inputs: Record<string, InputValue>; readonly caller: GithubCaller } {
   const { with: given = {}, secrets: passed = {} } = job.github ?? {};
   const inputs = Object.entries(given).flatMap(([name, written]): [string, InputValue][] => {
-    const { type = "string" } = callOf(job)?.inputs?.get(name) ?? {};
+    const { type = "string" } = callOf(job)?.plan?.inputs.get(name) ?? {};
     if (type === "string") return [[name, evaluateString(written, { contexts })]];
     const value = evaluateJson(written, { contexts }) ?? "";
     return value === "" ? [] : [[name, typeof value === "object" ? JSON.stringify(value) : value]];

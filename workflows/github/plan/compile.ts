@@ -15,7 +15,15 @@ import { completeStep, type ListedStep, listSteps, maxWrittenSteps, setupStep } 
 import { plainJobs } from "../../plain/jobs.ts";
 import { hasForm } from "../../plain/model.ts";
 import { plainTriggers } from "../../plain/triggers.ts";
-import type { Compiled, ConcurrencyPlan, JobPlan, StepPlan, Where, WorkflowPlan } from "../../plan.ts";
+import {
+  type Compiled,
+  type ConcurrencyPlan,
+  hasGate,
+  type JobPlan,
+  type StepPlan,
+  type Where,
+  type WorkflowPlan,
+} from "../../plan.ts";
 import type { Scalar } from "../../runner-protocol.ts";
 import { scheduleErrors } from "../../scheduled-run.ts";
 import { checkUsedName } from "../../used-name.ts";
@@ -121,7 +129,9 @@ function compileCall(workflow: string, path: string, uses: Uses, errors: Errors)
   const invalidName = checkUsedName("Workflow", workflow, at);
   const used = invalidName.length > 0 ? undefined : uses.workflow(workflow);
   errors.push(...(used === undefined ? invalidName : useErrors(used, at)));
-  return { kind: "workflow", workflow, with: new Map(), ...(used?.kind === "plan" && { inputs: used.plan.inputs }) };
+  const plan = used?.kind === "plan" ? used.plan : undefined;
+  const isGated = plan?.jobs.values().some(hasGate);
+  return { kind: "workflow", workflow, with: new Map(), ...(plan && { plan }), ...(isGated && { hasGate: true }) };
 }
 
 function* compileSteps(job: JobSpec, path: string, errors: Errors): Work<JobPlan["work"]> {

@@ -34,7 +34,12 @@ export function githubValues(run: WorkflowRun, values: Inputs, workflow: Workflo
   const { caller } = run.spec;
   const settings = caller?.settings ?? ownSettings(run, values, plan);
   const { vars = {} } = settings;
-  const context = withCommit(settings.context ?? {}, run);
+  const { rootAttempt } = run.status ?? {};
+  // The caller's settings have the attempt in which it created this run.
+  const context = withCommit(
+    { ...settings.context, ...(caller && rootAttempt && { run_attempt: String(rootAttempt) }) },
+    run,
+  );
   const { inputs, literalInputs } = inputsOf(run, values, workflow, plan, { github: context, vars });
   const hasEventInputs = caller === undefined && Object.keys(inputs).length > 0;
   const eventInputs = Object.fromEntries(Object.entries(inputs).map(([name, value]) => [name, String(value)]));

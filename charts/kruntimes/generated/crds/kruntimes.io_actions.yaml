@@ -105,7 +105,7 @@ spec:
                       - value
                     properties:
                       value:
-                        description: Expression that computes the output from the jobs of a Workflow or the steps of an Action.
+                        description: Expression that computes the output from the steps.
                         type: string
                         maxLength: 8192
                       description:
@@ -222,9 +222,9 @@ spec:
                             - path
                           properties:
                             from:
-                              description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job. Use `jobs.JOB.instances.*.artifacts.NAME` to download from every instance of a matrix, into numbered directories.
+                              description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job, or `inputs.NAME` for an artifact input. Use `jobs.JOB.instances.*.artifacts.NAME` to download from every instance of a matrix, into numbered directories.
                               type: string
-                              pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.instances\.\*\.artifacts(\..+)?$
+                              pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$|^inputs\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.instances\.\*\.artifacts(\..+)?$
                               maxLength: 512
                             pattern:
                               description: Downloads only the artifacts whose names match this pattern, when `from` ends with `.artifacts`. `*` matches any string, and `?` matches one character.
@@ -256,7 +256,7 @@ spec:
                         minLength: 1
                         maxLength: 253
                       with:
-                        description: Inputs to pass to the Action or Workflow in `uses`.
+                        description: "Inputs to pass to the Action or Workflow in `uses`. Pass an artifact to a Workflow as `{from: REFERENCE}`."
                         type: object
                         maxProperties: 64
                         additionalProperties:

@@ -41,7 +41,7 @@ spec:
           type: string
           jsonPath: .status.jobs.*.steps[?(@.phase=="Suspended")].name
           description: Gate (approval step) that is waiting to be resumed.
-        - name: Lacks
+        - name: Waiting
           type: string
           jsonPath: .status.waiting.reason
           description: Machine-readable reason why a job is waiting.
@@ -131,7 +131,7 @@ spec:
                       minLength: 1
                       maxLength: 253
                 inputs:
-                  description: Values for the Workflow's inputs, by name.
+                  description: Values for the Workflow's inputs, by name. The value of an artifact input is an artifact reference.
                   type: object
                   maxProperties: 64
                   x-kubernetes-preserve-unknown-fields: true
@@ -190,6 +190,9 @@ spec:
                             description: Maximum number of instances that run at the same time.
                             type: integer
                             minimum: 1
+                          allow-empty:
+                            description: If true, a matrix without combinations succeeds instead of failing the job. Defaults to false.
+                            type: boolean
                           fail-fast:
                             description: If true, the other instances are cancelled when one fails. Defaults to true.
                             type: boolean
@@ -392,12 +395,12 @@ spec:
                                   - path
                                 properties:
                                   from:
-                                    description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job.
+                                    description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job, or `inputs.NAME` for an artifact input. Use `jobs.JOB.instances.*.artifacts.NAME` to download from every instance of a matrix, into numbered directories.
                                     type: string
-                                    pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$
+                                    pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$|^inputs\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.instances\.\*\.artifacts(\..+)?$
                                     maxLength: 512
                                   pattern:
-                                    description: Downloads only the artifacts whose names match this pattern, when `from` is `jobs.JOB.artifacts`. `*` matches any string, and `?` matches one character.
+                                    description: Downloads only the artifacts whose names match this pattern, when `from` ends with `.artifacts`. `*` matches any string, and `?` matches one character.
                                     type: string
                                     minLength: 1
                                     maxLength: 512
@@ -426,7 +429,7 @@ spec:
                               minLength: 1
                               maxLength: 253
                             with:
-                              description: Inputs to pass to the Action or Workflow in `uses`.
+                              description: "Inputs to pass to the Action or Workflow in `uses`. Pass an artifact to a Workflow as `{from: REFERENCE}`."
                               type: object
                               maxProperties: 64
                               additionalProperties:
@@ -530,7 +533,7 @@ spec:
                             type: string
                             maxLength: 262144
                           itemsFrom:
-                            description: Artifact that has the items, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. A file is read like `items`. In a directory, each file is an item.
+                            description: Artifact that has the items, as `inputs.NAME` or `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. A file is read like `items`. In a directory, each file is an item.
                             type: string
                             maxLength: 512
                           artifacts:
@@ -562,7 +565,7 @@ spec:
                             minimum: 0
                             maximum: 1000000
                       with:
-                        description: Inputs to pass to the Action or Workflow in `uses`.
+                        description: "Inputs to pass to the Action or Workflow in `uses`. Pass an artifact to a Workflow as `{from: REFERENCE}`."
                         type: object
                         maxProperties: 64
                         additionalProperties:
@@ -896,8 +899,8 @@ spec:
                   description: Number of the current attempt. Each Retry or Skip increments it.
                   type: integer
                   minimum: 1
-                callerAttempt:
-                  description: Attempt of the calling job that last continued this child run.
+                rootAttempt:
+                  description: Attempt of the top-level run that last continued this child run.
                   type: integer
                   minimum: 1
                 inputs:
@@ -1119,6 +1122,108 @@ spec:
                   additionalProperties:
                     type: string
                     maxLength: 8192
+                artifacts:
+                  description: Artifact outputs of the Workflow, by name.
+                  type: object
+                  maxProperties: 64
+                  additionalProperties:
+                    description: Reference to a stored artifact.
+                    type: object
+                    x-kubernetes-validations:
+                      - rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)"
+                        message: location must match driver
+                    required:
+                      - name
+                      - driver
+                      - type
+                      - location
+                      - sizeBytes
+                      - digest
+                    properties:
+                      name:
+                        description: File name of the artifact.
+                        type: string
+                        minLength: 1
+                        maxLength: 255
+                      driver:
+                        description: Type of the store that holds the artifact.
+                        type: string
+                        enum:
+                          - Filesystem
+                          - S3
+                      type:
+                        description: Whether the artifact is a file or a directory. A directory is stored as a tar.gz archive.
+                        type: string
+                        enum:
+                          - File
+                          - Directory
+                      location:
+                        description: Where the artifact is stored. Exactly one field must be set, and it must match `driver`.
+                        type: object
+                        x-kubernetes-validations:
+                          - rule: has(self.filesystem) != has(self.s3)
+                            message: exactly one of filesystem and s3 must be set
+                        properties:
+                          filesystem:
+                            description: Location of the artifact in a filesystem store.
+                            type: object
+                            required:
+                              - path
+                            properties:
+                              path:
+                                description: Path of the artifact, relative to the root of the store.
+                                type: string
+                                pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                minLength: 1
+                                maxLength: 4096
+                              volumeClaimName:
+                                description: Name of the PersistentVolumeClaim that holds the store.
+                                type: string
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                minLength: 1
+                                maxLength: 253
+                          s3:
+                            description: Location of the artifact in an S3 store.
+                            type: object
+                            required:
+                              - bucket
+                              - key
+                            properties:
+                              bucket:
+                                description: Name of the bucket.
+                                type: string
+                                minLength: 1
+                                maxLength: 255
+                              key:
+                                description: Key of the object.
+                                type: string
+                                minLength: 1
+                                maxLength: 4096
+                      sizeBytes:
+                        description: Size of the stored artifact in bytes.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                      digest:
+                        description: SHA-256 digest of the stored artifact.
+                        type: string
+                        pattern: ^sha256:[0-9a-f]{64}$
+                        maxLength: 71
+                      contentType:
+                        description: Media type of the artifact.
+                        type: string
+                        maxLength: 255
+                      executable:
+                        description: Whether the file was executable. The executable bit is restored when the artifact is downloaded.
+                        type: boolean
+                      modifiedAt:
+                        description: Modification time of the file. It is restored when the artifact is downloaded.
+                        type: string
+                        format: date-time
+                      createdAt:
+                        description: Time at which the artifact was stored.
+                        type: string
+                        format: date-time
                 jobs:
                   description: Status of each job, by ID.
                   type: object
@@ -1216,11 +1321,16 @@ spec:
                             type: object
                             required:
                               - name
+                              - rootAttempt
                             properties:
                               name:
                                 description: Name of the child WorkflowRun.
                                 type: string
                                 maxLength: 63
+                              rootAttempt:
+                                description: Attempt of the top-level run after the Retry.
+                                type: integer
+                                minimum: 1
                               failedItems:
                                 description: True if the Retry set `failedItems`.
                                 type: boolean
@@ -1401,7 +1511,7 @@ spec:
                         type: string
                         maxLength: 63
                       artifacts:
-                        description: Artifacts that the job produced, by name.
+                        description: Artifacts that the job produced or its called Workflow returned, by name.
                         type: object
                         maxProperties: 64
                         additionalProperties:

@@ -64,6 +64,8 @@ webhooks:
     "matchConditions" (list $changed $cannotRun))
   (dict "name" "retry-inputs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "workflowactions")
     "matchConditions" (list (dict "name" "has-inputs" "expression" "has(object.spec.retry) && has(object.spec.retry.inputs)") $cannotRun))
+  (dict "name" "skip-jobs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "workflowactions")
+    "matchConditions" (list (dict "name" "is-skip" "expression" "object.spec.action == 'Skip'") $cannotRun))
   (dict "name" "saved-workspaces.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "persistentworkspaces")
     "matchConditions" (list (dict "name" "saves-or-restores" "expression" "request.operation == 'CREATE' ? has(object.spec.restoreFrom) : object.spec.?save != oldObject.spec.?save")))
   (dict "name" "inline-jobs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "UPDATE") "resources" (list "workflowruns")

@@ -18,6 +18,7 @@ from .workflows import (
     action_metadata,
     gate_selector,
     info_of,
+    job_selector,
     new_object,
     rejection_of,
     retry_selection,
@@ -108,6 +109,26 @@ class AsyncWorkflowActionMethods(AsyncFeature):
         retry |= without_none(failedItems=failed_items or None, fromFailedStep=from_failed_step or None)
         retry |= without_none(inputs=None if inputs is None else dict(inputs))
         return await perform_action(self._api, "Retry", name, retry, wait, timeout_seconds)
+
+    async def skip_workflow_job(
+        self,
+        name: str,
+        job: str,
+        *,
+        outputs: Mapping[str, str] | None = None,
+        message: str | None = None,
+        wait: bool = True,
+        timeout_seconds: float = 30,
+    ) -> ActionResult:
+        """Continues a finished WorkflowRun after a failed job or matrix instance, without running that job again.
+
+        `outputs` sets the job's outputs. Every declared output is required, except for a matrix instance such as
+        `test.2`. `message` is the reason for skipping. You need permission to create WorkflowRuns. Raises `ActionError`
+        if the job has not failed, if it has a gate that was not approved, or if an output is missing or invalid.
+        """
+        supplied = None if outputs is None else dict(outputs)
+        skip = without_none(nodeFieldSelector=job_selector(job), outputParameters=supplied, message=message)
+        return await perform_action(self._api, "Skip", name, skip, wait, timeout_seconds)
 
 
 async def perform_action(

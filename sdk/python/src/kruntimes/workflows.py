@@ -22,6 +22,7 @@ _ERROR_CODES = {
     "ApprovalDenied": "PermissionDenied",
     "NothingToResume": "InvalidArgument",
     "NothingToStop": "InvalidArgument",
+    "NothingToSkip": "InvalidArgument",
     "NothingToRetry": "InvalidArgument",
     "InvalidNodeFieldSelector": "InvalidArgument",
     "InvalidOutputParameters": "InvalidArgument",
@@ -100,12 +101,16 @@ def gate_selector(gate: str | None, node_field_selector: str | None) -> str | No
     return _term("name", gate)
 
 
+def job_selector(job: str) -> str:
+    # A job ID cannot contain a dot. The field `job` also matches every instance of a matrix.
+    return _term("name" if "." in job else "job", job)
+
+
 def retry_selection(job: str | None, all_jobs: bool, selector: str | None, restart_successful: bool) -> dict[str, Any]:
     if (job is not None) + all_jobs + (selector is not None) > 1:
         raise TypeError("job, all_jobs and node_field_selector cannot be combined; set only one of them")
     if job is not None:
-        # A job ID cannot contain a dot. The field `job` also matches every instance of a matrix.
-        return {"nodeFieldSelector": _term("name" if "." in job else "job", job), "restartSuccessful": True}
+        return {"nodeFieldSelector": job_selector(job), "restartSuccessful": True}
     if all_jobs:
         return {"nodeFieldSelector": "type=Job", "restartSuccessful": True}
     return without_none(nodeFieldSelector=selector, restartSuccessful=restart_successful or None)

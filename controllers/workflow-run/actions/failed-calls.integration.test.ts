@@ -1,0 +1,73 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { JobSpec } from "#api/kinds/job.ts";
+import { workflowRuns, workflows } from "#api/resources.ts";
+import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { previewRetry } from "./preview-retry.ts";
+import { readRetryTarget } from "./read-retry-target.ts";
+
+let world: ActionWorld;
+beforeEach(async () => {
+  world = await new ActionWorld().start();
+});
+afterEach(() => world.stop());
+
+const calledBy = async (run: string) => (await world.status(run)).jobs?.call?.workflowRunName ?? "";
+const inner = async () => calledBy(await calledBy("ci"));
+const phaseOfGood = async () => (await world.status(await inner())).jobs?.good?.phase;
+
+/** Two levels below the run `ci`, the job `good` has succeeded and the job `bad` has failed. */
+async function failedRun(more: Partial<JobSpec> = {}): Promise<void> {
+  const templates = {
+    inner: { good: job(["one"]), bad: job(["one"], { needs: "good" }) },
+    middle: { call: { uses: "inner" } },
+    top: { call: { uses: "middle", with: { used: "${{ inputs.used }}" }, ...more } },
+  };
+  for (const [name, jobs] of Object.entries(templates))
+    await world.plane.create(workflows, {
+      metadata: { name, namespace },
+      spec: { inputs: { used: {}, other: {} }, jobs },
+    });
+  await world.plane.create(workflowRuns, {
+    metadata: { name: "ci", namespace },
+    spec: { workflowRef: { name: "top" } },
+  });
+  await world.plane.settle();
+  await world.finish(await inner(), "good", "one");
+  await world.finish(await inner(), "bad", "one", "Failed");
+}
+
+test.each([
+  ["keeps a nested job", {}, "call/call/bad", "Succeeded"],
+  ["with an unrelated input keeps a nested job", { inputs: { other: "2" } }, "call/call/bad", "Succeeded"],
+  ["with a passed input repeats a nested job", { inputs: { used: "2" } }, "call", "Running"],
+  [
+    "with restartSuccessful repeats a nested job",
+    { nodeFieldSelector: "job=call", restartSuccessful: true },
+    "call",
+    "Running",
+  ],
+])("a Retry %s, as its preview reports", async (_, retry, listed, phase) => {
+  await failedRun();
+  const target = await readRetryTarget("ci", retry, { client: world.plane.client, namespace });
+  expect(previewRetry(target, retry, 0).message).toContain(`(${listed})`);
+  expect((await world.ask("ci", "Retry", { retry })).message).toContain(`(${listed})`);
+  expect(await phaseOfGood()).toBe(phase);
+});
+
+test("a call that is stopped before its turn can still continue later", async () => {
+  await failedRun({ concurrency: "host" });
+  await world.run("other", { b: job(["hold"], { concurrency: "host" }) });
+  await world.ask("ci", "Retry");
+  await world.ask("ci", "Stop");
+  await world.finish("other", "b", "hold");
+  await world.ask("ci", "Retry");
+  await world.finish(await inner(), "bad", "one");
+  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 3 });
+});
+
+test("a call whose child run was deleted starts again", async () => {
+  await failedRun();
+  await world.plane.client.of(workflowRuns).delete({ name: await inner(), namespace });
+  await world.ask("ci", "Retry");
+  expect(await phaseOfGood()).toBe("Running");
+});

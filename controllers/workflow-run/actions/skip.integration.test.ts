@@ -1,0 +1,104 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import { annotations } from "#api/labels.ts";
+import { workflowRuns, workflows } from "#api/resources.ts";
+import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
+
+let world: ActionWorld;
+beforeEach(async () => {
+  world = await new ActionWorld().start();
+});
+afterEach(() => world.stop());
+
+const requester = { username: "ann" };
+const jobs = async (run = "ci") => (await world.status(run)).jobs ?? {};
+const skip = (name: string, outputParameters = {}) =>
+  world.ask("ci", "Skip", {
+    requester,
+    skip: { nodeFieldSelector: `name=${name}`, outputParameters, message: "done" },
+  });
+const gated = (suspend: StepSpec["suspend"] = {}, more: Partial<JobSpec> = {}) =>
+  job([], { steps: [{ name: "ask", suspend }, step("one")], ...more });
+const define = (name: string, a: JobSpec) =>
+  world.plane.create(workflows, { metadata: { name, namespace }, spec: { jobs: { a } } });
+
+test("supplied outputs reopen a later gate, which their author cannot approve", async () => {
+  const b = gated({ approvers: { excludeSubmitter: true } }, { needs: "a", if: "!cancelled()" });
+  await world.plane.create(workflowRuns, {
+    metadata: { name: "ci", namespace, annotations: { [annotations.submitter]: "bo" } },
+    spec: { jobs: { a: job(["one"], { outputs: { image: "v1" } }), b } },
+  });
+  await world.plane.settle();
+  await world.finish("ci", "a", "one", "Failed");
+  await world.ask("ci", "Resume", { requester });
+  await world.finish("ci", "b", "one");
+  expect(await skip("a")).toMatchObject({
+    reason: "InvalidOutputParameters",
+    message: expect.stringContaining("image"),
+  });
+  expect((await skip("a", { image: "v2" })).message).toBe(
+    "WorkflowRun ci continues without a: 1 job will run again (b)",
+  );
+  expect(await world.status("ci")).toMatchObject({
+    jobs: {
+      a: {
+        skippedBy: "ann",
+        message: "skipped by ann: done",
+        outputs: { image: "v2" },
+        attempts: [{ phase: "Failed" }],
+      },
+      b: { phase: "Suspended" },
+    },
+    actionHistory: [{ action: "Resume" }, { action: "Skip", user: "ann", jobs: "a", suppliedOutputs: true }],
+  });
+  expect(await world.ask("ci", "Resume", { requester })).toMatchObject({ reason: "ApprovalDenied" });
+});
+
+test("the instances that fail-fast cancelled run instead of being skipped, and a Retry keeps the Skip", async () => {
+  await world.run("ci", { a: job(["one"], { strategy: { matrix: { n: [1, 2, 3] } } }) });
+  await world.finish("ci", "a.0", "one");
+  await world.finish("ci", "a.1", "one", "Failed");
+  await world.finish("ci", "a.2", "one", "Cancelled");
+  expect((await skip("a")).message).toContain("without a.1: 1 job will run again (a.2)");
+  await world.finish("ci", "a.2", "one", "Failed");
+  expect((await world.ask("ci", "Retry")).message).toContain("1 job will run again (a.2)");
+  await world.finish("ci", "a.2", "one");
+  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", jobs: { "a.1": { reason: "SkippedByUser" } } });
+});
+
+test.each([
+  ["can be skipped after the approval", {}, "ActionApplied"],
+  ["with outputs can never be skipped", { outputs: { ok: { default: "no" } } }, "CannotSkipJob"],
+])("a call with a nested gate %s", async (_, suspend, reason) => {
+  await define("inner", gated(suspend));
+  await define("middle", { uses: "inner" });
+  await world.run("ci", { a: { uses: "middle" } });
+  const inner = (await jobs((await jobs()).a?.workflowRunName)).a?.workflowRunName ?? "";
+  await world.ask(inner, "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
+  expect(await skip("a")).toMatchObject({
+    reason: "CannotSkipJob",
+    message: expect.stringContaining("gate a/a/a/ask"),
+  });
+  await world.ask("ci", "Retry");
+  await world.ask(inner, "Resume");
+  await world.finish(inner, "a", "one", "Failed");
+  expect(await skip("a")).toMatchObject({ reason });
+});
+
+test("a job that reports a rejected gate cannot be skipped", async () => {
+  await world.run("ci", { a: gated(), check: job(["one"], { needs: "a", if: "always()" }) });
+  await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
+  await world.finish("ci", "check", "one", "Failed");
+  expect(await skip("check")).toMatchObject({ reason: "CannotSkipJob" });
+});
+
+test("a call that depends on a skipped job does not keep its approval", async () => {
+  await define("inner", gated());
+  await world.run("ci", { a: job(["one"]), b: { uses: "inner", needs: "a", if: "!cancelled()" } });
+  await world.finish("ci", "a", "one", "Failed");
+  const first = (await jobs()).b?.workflowRunName ?? "";
+  await world.ask(first, "Resume");
+  await world.finish(first, "a", "one", "Failed");
+  await skip("a");
+  expect((await jobs((await jobs()).b?.workflowRunName)).a).toMatchObject({ phase: "Suspended", attempt: 1 });
+});
