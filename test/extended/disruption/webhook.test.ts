@@ -192,6 +192,9 @@ async function expectNoBypass(team: Awaited<ReturnType<typeof createTeam>>): Pro
 
   expect((await team.act("cy", "Stop")).status?.phase).toBe("Succeeded");
   await expect(team.act("bo", "Retry", otherServer)).rejects.toThrow("retry-inputs.kruntimes.io");
+  await expect(team.act("bo", "Skip", { skip: { nodeFieldSelector: "job=job" } })).rejects.toThrow(
+    "skip-jobs.kruntimes.io",
+  );
   const retried = await team.act("ann", "Retry", { retry: { inputs: { version: "1" } } });
   await expect(team.as("bo").of(workflowActions).patch(retried.metadata, { spec: otherServer })).rejects.toThrow(
     "retry cannot be changed",

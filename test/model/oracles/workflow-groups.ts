@@ -37,7 +37,8 @@ const group = (move: Move): Record<string, boolean> => {
   const { after } = move;
   return {
     ...common({ terminal: ends }, move),
-    "only a failure is passed over": !has(after, "continued") || after.phase === "Failed",
+    "only a failure is passed over":
+      !has(after, "continued") || after.phase === "Failed" || move.event.type === "SKIP_REQUESTED",
     "outputs are told with the end": reportsOutputs(move),
     "a skipped one never began": after.phase !== "Skipped" || !has(after, "startTime"),
     "an end without success has a reason and a message":

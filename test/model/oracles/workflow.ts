@@ -246,7 +246,8 @@ const jobRules: Oracle = {
       "an end without success has a reason and a message":
         !isEnd || after.phase === "Succeeded" || (has(after, "reason") && has(after, "message")),
       "outputs are told with the end": reportsOutputs(move),
-      "only a failure is passed over": !has(after, "continued") || after.phase === "Failed",
+      "only a failure is passed over":
+        !has(after, "continued") || after.phase === "Failed" || move.event.type === "SKIP_REQUESTED",
     });
   },
 };
