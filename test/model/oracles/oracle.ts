@@ -137,7 +137,7 @@ export function finished(oracle: Pick<Oracle, "terminal">, { after }: Move, succ
 export function reportsOutputs({ before, after, event }: Move): boolean {
   const isEnd = before.phase !== after.phase && ["Succeeded", "Failed", "Cancelled"].includes(after.phase);
   const same = (one: unknown, other: unknown) => JSON.stringify(one ?? {}) === JSON.stringify(other ?? {});
-  return isEnd
+  return isEnd || event.type === "SKIP_REQUESTED"
     ? same(after.outputs, field(event, "outputs"))
     : !has(after, "outputs") || same(after.outputs, before.outputs);
 }

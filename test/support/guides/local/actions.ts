@@ -51,6 +51,24 @@ export const actions: readonly BlockTest[] = [
   },
   {
     page: "docs/concepts/workflow-actions.md",
+    contains: "krt workflow skip",
+    script: (block) => {
+      const migrate = { ...job({ name: "apply", run: "exit 1" }), outputs: { version: "1" } };
+      const deploy = {
+        ...job({ name: "check", run: `test ${expression("needs.migrate.outputs.version")} = 42` }),
+        needs: ["migrate"],
+      };
+      return `
+        ${apply(workflowRun("release-x7k2p", { migrate, deploy }))}
+        kubectl wait workflowrun/release-x7k2p --for=jsonpath='{.status.phase}'=Failed --timeout=60s
+        ${block.trim()} --dry-run
+        ${block}
+        kubectl wait workflowrun/release-x7k2p --for=jsonpath='{.status.phase}'=Succeeded --timeout=60s`;
+    },
+    output: "...If you skip migrate, 1 job will run again (deploy)...",
+  },
+  {
+    page: "docs/concepts/workflow-actions.md",
     contains: "--set regions=",
     script: (block) => {
       const deploy = {
