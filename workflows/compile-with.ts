@@ -45,7 +45,10 @@ export function compileWith(
   }
   for (const [name, input] of inputs ?? []) {
     if (!input.required || input.default !== undefined || Object.hasOwn(values ?? {}, name)) continue;
-    errors.push(required(under(path, "with", name), `${used} requires input "${name}"`, `Add with: {${name}: VALUE}.`));
+    const value = input.type === "artifact" ? "{from: REFERENCE}" : "VALUE";
+    errors.push(
+      required(under(path, "with", name), `${used} requires input "${name}"`, `Add with: {${name}: ${value}}.`),
+    );
   }
   return { with: compiled, errors };
 }

@@ -90,7 +90,7 @@ const maxReferenceBytes = 8192;
 
 function convertArtifact(value: unknown, shown: string): Converted {
   const advice =
-    "Upload a file or folder with `krt workflow run --upload NAME=PATH` or an SDK, or copy a reference from the status of a run.";
+    "Upload a file or folder with the krt flag --upload NAME=PATH or with an SDK, or copy a reference from the status of a run.";
   if (!isObject(value) || jsonBytes(value) > maxReferenceBytes)
     return { ok: false, message: `${shown} is not an artifact reference`, advice };
   const problem = checkSchema({ ...ArtifactRef, additionalProperties: false }, value);
@@ -182,7 +182,8 @@ export function inputValues(
       if (converted.ok) values.push([name, converted.value]);
       else errors.push(invalid(under(path, name), converted.message, converted.advice));
     } else if (input.required && input.default === undefined) {
-      errors.push(required(under(path, name), `${used} requires input "${name}"`, "Give it a value."));
+      const what = input.type === "artifact" ? "artifact input" : "input";
+      errors.push(required(under(path, name), `${used} requires ${what} "${name}"`, "Give it a value."));
     } else values.push([name, input.default ?? emptyValue(input)]);
   }
   return errors.length > 0 ? { ok: false, errors } : { ok: true, values: Object.fromEntries(values) };

@@ -1,6 +1,7 @@
 import { runs, workflowRuns } from "#api/resources.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
+import { artifactsNamed } from "#sdk/artifacts/find-artifact.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -32,7 +33,7 @@ export const longName = ({ name, job }: ArtifactEntry): string => (job === undef
 
 /** Finds an artifact by name. @throws CliError unless exactly one artifact matches */
 export function pickArtifact(entries: readonly ArtifactEntry[], name: string, holder: string): ArtifactEntry {
-  const found = entries.filter((entry) => entry.name === name || longName(entry) === name);
+  const found = artifactsNamed(entries, name);
   const [first] = found;
   if (first !== undefined && found.length === 1) return first;
   const names = entries.map(longName);

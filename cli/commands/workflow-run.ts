@@ -18,6 +18,7 @@ interface Flags extends ClusterFlags, GithubFlags, LabelFlags {
   readonly parallelism?: number;
   readonly filename?: readonly string[];
   readonly set?: Readonly<Record<string, string>>;
+  readonly upload?: Readonly<Record<string, string>>;
   readonly workflow?: readonly string[];
   readonly name?: string;
   readonly follow?: true;
@@ -34,6 +35,7 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
     .argument("[NAME]", "name of a Workflow")
     .option("-f, --filename <path>", "file or directory to run, or - for standard input (repeatable)", collected)
     .option("--set <name=value>", "set an input of the Workflow (repeatable)", pairs)
+    .option("--upload <name=path>", "pass a local file or folder as an artifact input (repeatable)", pairs)
     .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collected)
     .option("--name <name>", "name of the WorkflowRun (default: a generated name)")
     .addOption(labelOption("WorkflowRun"))
@@ -47,6 +49,7 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
       "Run a stored Workflow with an input, and follow it until it finishes",
       "workflow run release --set version=1.2 --follow",
     ],
+    ["Pass a local folder as an artifact input", "workflow run report --upload data=./data"],
     ["Run the workflow in a file", "workflow run -f ci.yaml --follow"],
   ]);
 };
@@ -79,7 +82,7 @@ async function run(name: string | undefined, flags: Flags, cluster: ClusterConte
 
 async function start(
   workflow: string,
-  { set, name, parallelism, label }: Flags,
+  { set, upload, name, parallelism, label }: Flags,
   cluster: ClusterContext,
 ): Promise<string> {
   const { client, namespace } = cluster;
@@ -88,7 +91,9 @@ async function start(
   const needs = await neededRuntimes(found.spec.jobs, (used) => jobsOf(used, cluster));
   await requireRuntimes(needs, new Set(), cluster);
   const { typedInputs } = await import("../inputs/set-inputs.ts");
-  const inputs = typedInputs(found, set ?? {});
+  const uploads = upload && (await (await import("../inputs/uploads.ts")).readUploads(upload, cluster.env));
+  const values = typedInputs(found, set ?? {}, {}, uploads?.names);
+  const inputs = { ...values, ...(await uploads?.send(workflow, cluster)) };
   const metadata = {
     namespace,
     ...(name === undefined ? { generateName: `${workflow}-` } : { name }),
@@ -99,7 +104,7 @@ async function start(
       metadata: metadata as WorkflowRun["metadata"],
       spec: {
         workflowRef: { name: workflow },
-        ...(set === undefined ? {} : { inputs }),
+        ...((set ?? upload) && { inputs }),
         ...(parallelism && { parallelism }),
       },
     },
@@ -132,7 +137,11 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
     dialect: githubFiles({ kind: "cluster" }, await readGithubOptions(flags, env)),
     warn: (line) => env.err.write(`${line}\n`),
   });
-  const plan = withParallelism(withInputs(orderedPlan(manifests, flags.workflow), flags.set ?? {}), flags.parallelism);
+  const uploads = flags.upload && (await (await import("../inputs/uploads.ts")).readUploads(flags.upload, env));
+  const plan = withParallelism(
+    withInputs(orderedPlan(manifests, flags.workflow), flags.set ?? {}, uploads),
+    flags.parallelism,
+  );
   if (flags.matrix !== undefined) (await import("../github/check-matrix.ts")).checkMatrix(plan, flags.matrix);
   const runs = plan.executions.flatMap(({ kind, manifest }) => (kind === "Run" ? [manifest] : []));
   if (runs.length > 0) {

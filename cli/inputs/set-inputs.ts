@@ -6,7 +6,7 @@ import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { member } from "../manifests/members.ts";
-import type { Execution, Plan } from "../manifests/plan.ts";
+import type { Execution, Plan, Uploads } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
 
 /** The `NAME=VALUE` pairs from the command line. */
@@ -16,15 +16,25 @@ export type Given = Readonly<Record<string, string>>;
  * Converts the given strings to the input types that the Workflow declares, such as numbers and booleans.
  *
  * @param before existing inputs, e.g. from the file; the given values override them
+ * @param uploaded the inputs that get their values from `--upload` later
  * @throws CliError that lists every invalid input
  */
 export function typedInputs(
   { metadata, spec }: Pick<Workflow, "metadata" | "spec">,
   given: Given,
   before: Readonly<Record<string, unknown>> = {},
+  uploaded: readonly string[] = [],
 ): Record<string, unknown> {
   const { inputs } = compileInputs(plainTriggers(spec).inputs, "spec.inputs");
   const used = `Workflow ${metadata.name}`;
+  for (const name of uploaded) {
+    const input = inputs.get(name);
+    if (input?.type !== "artifact") {
+      const advice = "Declare the input with type: artifact, or use --set to pass a value.";
+      throw new CliError(`--upload: ${used} has no artifact input "${name}"`, { advice });
+    }
+    inputs.set(name, { ...input, required: false });
+  }
   const wanted = { ...before, ...given };
   const result = inputValues(inputs, wanted, used, "inputs");
   if (!result.ok) {
@@ -33,7 +43,9 @@ export function typedInputs(
       [...inputs].find(
         ([name, input]) => input.required && input.default === undefined && !Object.hasOwn(wanted, name),
       ) ?? [];
-    const advice = (unknown && suggestion(unknown, inputs.keys())) ?? (missing && `Add --set ${missing}=VALUE.`);
+    const advice =
+      (unknown && suggestion(unknown, inputs.keys())) ??
+      (missing && addFlag(missing, inputs.get(missing)?.type === "artifact"));
     throw new CliError(`invalid inputs for ${used}`, {
       details: result.errors.map((error) => formatFieldError(error).replace(/^inputs[.[]?/, "")),
       ...(advice === undefined ? {} : { advice }),
@@ -44,33 +56,40 @@ export function typedInputs(
   return { ...before, ...Object.fromEntries(Object.keys(given).map(typed)) };
 }
 
+const addFlag = (name: string, isArtifact: boolean) =>
+  isArtifact ? `Add --upload ${name}=PATH.` : `Add --set ${name}=VALUE.`;
+
 /**
  * Returns the plan with the given inputs set on its WorkflowRuns.
  *
  * @throws CliError if no WorkflowRun refers to a Workflow in the files, or if an input is invalid
  */
-export function withInputs(plan: Plan, given: Given): Plan {
-  if (Object.keys(given).length === 0) return plan;
+export function withInputs(plan: Plan, given: Given, uploads?: Uploads): Plan {
+  if (Object.keys(given).length === 0 && uploads === undefined) return plan;
   let set = 0;
   const executions = plan.executions.map((execution): Execution => {
     const workflow = execution.kind === "WorkflowRun" ? workflowOf(plan, execution) : undefined;
     if (execution.kind !== "WorkflowRun" || workflow === undefined) return execution;
     set++;
     const { object } = execution;
-    const inputs = typedInputs(workflow, given, object.spec.inputs ?? {});
-    return { ...execution, object: { ...object, spec: { ...object.spec, inputs } } };
+    const inputs = typedInputs(workflow, given, object.spec.inputs ?? {}, uploads?.names);
+    return { ...execution, ...(uploads && { uploads }), object: { ...object, spec: { ...object.spec, inputs } } };
   });
   if (set > 0) return { ...plan, executions };
-  throw new CliError("--set applies only to Workflows, but the files do not run a Workflow", {
-    advice: "Include the file that defines the Workflow, or set the values in the manifest.",
-  });
+  throw new CliError(
+    `${uploads ? "--upload" : "--set"} applies only to Workflows, but the files do not run a Workflow`,
+    {
+      advice: "Include the file that defines the Workflow, or set the values in the manifest.",
+    },
+  );
 }
 
 /** Rethrows an error. If the API server rejected a WorkflowRun because an input is missing, adds the flag that sets the input. */
 export function rethrowWithInputAdvice(error: unknown): never {
   if (!(error instanceof ManifestError)) throw error;
-  const [, name] = /: WorkflowRun \S+ spec\.inputs\S* .* requires input "([^"]+)"/.exec(error.message) ?? [];
-  throw name === undefined ? error : new ManifestError(error.problems, `Add --set ${name}=VALUE.`);
+  const [, artifact, name] =
+    /: WorkflowRun \S+ spec\.inputs\S* .* requires (artifact )?input "([^"]+)"/.exec(error.message) ?? [];
+  throw name === undefined ? error : new ManifestError(error.problems, addFlag(name, artifact !== undefined));
 }
 
 function workflowOf(plan: Plan, { object }: Execution & { kind: "WorkflowRun" }): Workflow | undefined {

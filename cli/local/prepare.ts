@@ -21,6 +21,7 @@ export interface PrepareOptions extends SecretFlags, GithubFlags {
   readonly namespace: string | undefined;
   /** Inputs of the Workflows. */
   readonly set: Given;
+  readonly upload?: Given;
   /** The names of the Workflows to run. If empty, the files determine what runs. */
   readonly workflows: readonly string[];
   readonly parallelism?: number;
@@ -53,7 +54,8 @@ export async function prepare(given: readonly string[], options: PrepareOptions,
   const asked = options.workflows.length > 0 ? options.workflows : triggered.map(({ object }) => object.metadata.name);
   const complete = withBuiltInRuntimes(await onThisMachine(manifests, env.files));
   const ordered = planOf(withSecrets(complete, secrets), asked);
-  const plan = withParallelism(withInputs(ordered, options.set), options.parallelism);
+  const uploads = options.upload && (await (await import("../inputs/uploads.ts")).readUploads(options.upload, env));
+  const plan = withParallelism(withInputs(ordered, options.set, uploads), options.parallelism);
   if (options.matrix !== undefined) (await import("../github/check-matrix.ts")).checkMatrix(plan, options.matrix);
   return plan;
 }

@@ -49,7 +49,8 @@ export async function dryRunLines(plan: Plan, env: Environment): Promise<string[
     const { name = "" } = spec.workflowRef ?? {};
     const workflow = templates.workflow(name);
     // The controller, rather than the API server, reports a missing input.
-    if (workflow !== undefined) typedInputs({ metadata: { ...metadata, name }, spec: workflow }, {}, spec.inputs);
+    if (workflow !== undefined)
+      typedInputs({ metadata: { ...metadata, name }, spec: workflow }, {}, spec.inputs, execution.uploads?.names);
     const { event_name: event, ref } = workflow?.github?.settings?.context ?? {};
     const trigger = event === undefined ? "" : `, event ${event}${ref ? `, ref ${ref}` : ""}`;
     return [`${title}${trigger}`, ...predict(execution.object, templates).flatMap(jobLines).map(indented)];

@@ -36,6 +36,7 @@ interface Flags extends SecretFlags, GithubFlags {
   readonly keep?: true;
   readonly verbose?: true;
   readonly set?: Readonly<Record<string, string>>;
+  readonly upload?: Readonly<Record<string, string>>;
   readonly workflow?: readonly string[];
   readonly timeout: number;
 }
@@ -54,6 +55,7 @@ export function addRun(local: Command, env: Environment, end: (code: ExitCode) =
     .option("-n, --namespace <name>", "namespace for objects that do not specify one (default: default)")
     .option("-f, --follow", "stream the output of the Runs")
     .option("--set <name=value>", "set an input of the Workflows (repeatable)", pairs)
+    .option("--upload <name=path>", "pass a local file or folder as an artifact input (repeatable)", pairs)
     .option(
       "--secret <name>",
       "make this environment variable available to workflows as secrets.NAME (repeatable)",

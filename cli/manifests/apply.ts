@@ -5,7 +5,7 @@ import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
 import type { Executions } from "#sdk/cluster/executions.ts";
 import type { Manifest } from "./manifest.ts";
-import type { Plan } from "./plan.ts";
+import { type Plan, withUploads } from "./plan.ts";
 import { ManifestError, type Problem } from "./problem.ts";
 import { rejectionProblems } from "./rejection.ts";
 
@@ -22,7 +22,10 @@ export async function apply(plan: Plan, client: Client): Promise<Executions> {
     guarded(execution.manifest, async () =>
       execution.kind === "Run"
         ? { kind: "Run" as const, object: await client.of(runs).create(execution.object, strict) }
-        : { kind: "WorkflowRun" as const, object: await client.of(workflowRuns).create(execution.object, strict) },
+        : {
+            kind: "WorkflowRun" as const,
+            object: await client.of(workflowRuns).create(await withUploads(execution, client), strict),
+          },
     ),
   );
   refuse(executions.problems);

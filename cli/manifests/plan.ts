@@ -1,6 +1,8 @@
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { actions, runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import type { Client } from "#kube/resource.ts";
 import type { Templates } from "#workflows/plan.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
@@ -21,7 +23,33 @@ export interface Plan {
 /** Something to execute, and the manifest that it comes from. */
 export type Execution =
   | { readonly kind: "Run"; readonly object: Run; readonly manifest: Manifest }
-  | { readonly kind: "WorkflowRun"; readonly object: WorkflowRun; readonly manifest: Manifest };
+  | {
+      readonly kind: "WorkflowRun";
+      readonly object: WorkflowRun;
+      readonly manifest: Manifest;
+      readonly uploads?: Uploads;
+    };
+
+/** Local files for the artifact inputs of a run. */
+export interface Uploads {
+  readonly names: readonly string[];
+  /** Uploads the files, and returns the inputs. The run's Runtimes must exist. */
+  send(
+    workflow: string | undefined,
+    scope: { readonly client: Client; readonly namespace: string },
+  ): Promise<Record<string, ArtifactRef>>;
+}
+
+/** Uploads the local files of a run, and returns the run with their references. */
+export async function withUploads(
+  { object, uploads }: Execution & { kind: "WorkflowRun" },
+  client: Client,
+): Promise<WorkflowRun> {
+  if (uploads === undefined) return object;
+  const { metadata, spec } = object;
+  const refs = await uploads.send(spec.workflowRef?.name, { client, namespace: metadata.namespace ?? "default" });
+  return { ...object, spec: { ...spec, inputs: { ...spec.inputs, ...refs } } };
+}
 
 /**
  * Decides what to execute. Runs and WorkflowRuns are executed as written. If there are none, each Workflow that no other Workflow

@@ -6,7 +6,7 @@ import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, StatusError } from "#kube/transport.ts";
 import type { Executions } from "#sdk/cluster/executions.ts";
 import { type Manifest, nameOf } from "./manifest.ts";
-import type { Plan } from "./plan.ts";
+import { type Plan, withUploads } from "./plan.ts";
 import { ManifestError } from "./problem.ts";
 import { rejectionProblems } from "./rejection.ts";
 
@@ -39,7 +39,8 @@ export async function submit(
   for (const execution of plan.executions) {
     await withFilePosition(execution.manifest, async () => {
       if (execution.kind === "Run") created.runs.push(await client.of(runs).create(execution.object, strict));
-      else created.workflowRuns.push(await client.of(workflowRuns).create(execution.object, strict));
+      else
+        created.workflowRuns.push(await client.of(workflowRuns).create(await withUploads(execution, client), strict));
     });
   }
   return created;

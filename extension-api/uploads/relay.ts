@@ -23,8 +23,8 @@ export async function relayUpload(
   const { spec } = await deps.client.of(runtimes).get({ namespace, name });
   if (spec.artifactStore === undefined) {
     const message =
-      `Runtime "${name}" has no artifact store, so it cannot accept an upload; set spec.artifactStore in the Runtime, ` +
-      `use a Git repository, or reduce the folder to ${maxInlineArchiveBytes / 1024} KiB compressed by listing files in .gitignore`;
+      `Runtime "${name}" has no artifact store, so it cannot accept an upload; set spec.artifactStore in the Runtime. ` +
+      `For source code, you can also use a Git repository, or reduce the folder to ${maxInlineArchiveBytes / 1024} KiB compressed by listing files in .gitignore`;
     throw new StatusError(failure(409, "Conflict", message));
   }
   const store = describeStore(spec.artifactStore);

@@ -2,6 +2,7 @@ import { lookupName } from "#api/archive-api.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { jsonEqual } from "#util/json.ts";
 
 /** A stored artifact, and the Run or WorkflowRun that lists it in its status. */
 export interface ArtifactEntry {
@@ -9,6 +10,8 @@ export interface ArtifactEntry {
   readonly name: string;
   /** For an artifact of a WorkflowRun, the job that stored it. */
   readonly job?: string;
+  /** The outputs of the Workflow that return this artifact. */
+  readonly outputs?: readonly string[];
   /** The Run or WorkflowRun that lists the artifact. */
   readonly holder: ArtifactHolder;
   /** The location, size and digest of the artifact. */
@@ -32,8 +35,14 @@ export function artifactsOfRun({ metadata, status }: Run): ArtifactEntry[] {
 export function artifactsOfWorkflowRun(run: WorkflowRun): ArtifactEntry[] {
   const { metadata, status } = run;
   const holder = { kind: "WorkflowRun", namespace: metadata.namespace ?? "", name: lookupName(run) } as const;
+  const returned = Object.entries(status?.artifacts ?? {});
   return Object.entries(status?.jobs ?? {}).flatMap(([job, { artifacts = {} }]) =>
-    Object.entries(artifacts).map(([name, ref]) => ({ name, job, holder, ref })),
+    Object.entries(artifacts).map(([name, ref]) => {
+      const outputs = returned
+        .filter(([, { location }]) => jsonEqual(location, ref.location))
+        .map(([output]) => output);
+      return { name, job, holder, ref, ...(outputs.length > 0 && { outputs }) };
+    }),
   );
 }
 

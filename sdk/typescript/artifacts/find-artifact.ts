@@ -4,6 +4,14 @@ import type { ArtifactEntry } from "./artifact-refs.ts";
 /** The reason of the cause with which the gateway reports an ArtifactNotReadableError. */
 export const artifactNotReadable = "ArtifactNotReadable";
 
+const fullName = ({ job, name }: ArtifactEntry) => (job === undefined ? name : `${job}/${name}`);
+
+/** Returns the artifacts that a name can mean. An output of the Workflow takes precedence over the artifacts of jobs. */
+export function artifactsNamed(entries: readonly ArtifactEntry[], name: string): ArtifactEntry[] {
+  const output = entries.find(({ outputs }) => outputs?.includes(name));
+  return output ? [output] : entries.filter((entry) => entry.name === name || fullName(entry) === name);
+}
+
 /**
  * Finds an artifact by its name or by `JOB/NAME`.
  *
@@ -11,8 +19,7 @@ export const artifactNotReadable = "ArtifactNotReadable";
  * @throws StatusError 404 if there is no such artifact, or 400 if several jobs have one
  */
 export function findArtifact(entries: readonly ArtifactEntry[], name: string, holder: string): ArtifactEntry {
-  const fullName = (entry: ArtifactEntry) => (entry.job === undefined ? entry.name : `${entry.job}/${entry.name}`);
-  const found = entries.filter((entry) => entry.name === name || fullName(entry) === name);
+  const found = artifactsNamed(entries, name);
   const [first, second] = found;
   if (first === undefined) {
     const message = `${holder} has no artifact ${name}; available artifacts: ${entries.map(fullName).join(", ") || "none"}`;

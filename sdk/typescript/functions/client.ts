@@ -5,7 +5,6 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { functions } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
-import type { Route } from "#sdk/client-deps.ts";
 import type { LogOptions } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { millisecondsOf } from "#sdk/durations.ts";

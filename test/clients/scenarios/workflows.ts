@@ -81,6 +81,32 @@ export const scenarios: Scenarios = {
     });
   },
 
+  async "an uploaded folder and file reach a called Workflow, whose artifact is returned"(context) {
+    const { client, admin, runtime, unique, directory, shell } = context;
+    await shell("mkdir data; echo 1,2 > data/a.csv; echo '*.csv' > data/.gitignore; echo K=1 > data/.env; : > empty");
+    await shell("echo 'ls -A data' > tool; chmod +x tool");
+    const [inner, outer] = [unique("inner"), unique("outer")];
+    const inputs = { data: { type: "artifact" }, tool: { type: "artifact" } } as const;
+    const artifacts = ["data", "tool"].map((path) => ({ from: `inputs.${path}`, path }));
+    const steps = [{ artifacts, run: 'LC_ALL=C ./tool > "$KRUNTIME_ARTIFACTS_DIR/names.txt"' }];
+    await store(admin, inner, {
+      inputs,
+      outputs: { names: { from: "jobs.list.artifacts.names.txt" } },
+      jobs: { list: { "runs-on": runtime, steps } },
+    });
+    await store(admin, outer, {
+      inputs,
+      outputs: { result: { from: "jobs.call.artifacts.names" } },
+      jobs: { call: { uses: inner, with: { data: { from: "inputs.data" }, tool: { from: "inputs.tool" } } } },
+    });
+    const upload = (path: string) => client.uploadArtifact(`${directory}/${path}`, { runtime });
+    await expect(upload("empty")).rejects.toMatchObject({ name: "SourceFolderError" });
+    const given = { data: await upload("data"), tool: await upload("tool") };
+    const { name } = await client.runWorkflow(outer, { inputs: given, check: true });
+    await client.downloadWorkflowRunArtifact(name, "result", `${directory}/result`);
+    expect(await shell("cat result")).toBe(".gitignore\na.csv\n");
+  },
+
   async "a gate in a called Workflow is found and approved with an output"({ client, admin, runtime, unique }) {
     const called = unique("called");
     const steps = [{ name: "approve", suspend: { message: "Deploy?", outputs: { region: { options: ["north"] } } } }];

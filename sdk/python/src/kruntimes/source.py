@@ -79,6 +79,23 @@ def pack_folder(directory: str | os.PathLike[str]) -> PackedFolder:
         raise SourceFolderError(f"could not read the folder {os.fspath(directory)}: {error}") from error
 
 
+def read_artifact(path: str | os.PathLike[str]) -> tuple[bytes, Json]:
+    """Returns the content of a file or folder, and the fields that describe it in an artifact reference."""
+    file, shown, name = Path(path).resolve(strict=True), os.fspath(path), os.path.basename(os.path.abspath(path))
+    info = file.stat()
+    if stat.S_ISDIR(info.st_mode):
+        try:
+            # Data is often listed in .gitignore.
+            return _pack(file, shown, gitignore=False).archive, {"name": name, "type": "Directory"}
+        except SourceFolderError as error:
+            raise SourceFolderError(re.sub(r"(, or|;) list [a-z ]+ in \.gitignore$", "", str(error))) from None
+    if not stat.S_ISREG(info.st_mode):
+        raise SourceFolderError(f"{shown} is not a regular file or a folder")
+    if not 0 < info.st_size <= _MAX_UPLOAD_BYTES:
+        raise SourceFolderError(f"{shown} has {info.st_size} bytes, but an uploaded file must have 1 byte to {_MAX_UPLOAD_BYTES // _MIB} MiB")
+    return file.read_bytes(), {"name": name, "type": "File", **({"executable": True} if _is_executable(file, info) else {})}
+
+
 def source_of(packed: PackedFolder, send: Callable[[Json], Json]) -> Json:
     """Returns `spec.source` for a folder. `send` makes one request to the Upload API, and is called only for a large folder."""
     steps = _source_steps(packed.archive)
@@ -122,14 +139,14 @@ def upload_steps(archive: bytes | bytearray) -> Generator[Json, Json, Json]:
     return {"upload": ref}
 
 
-def _pack(root: Path, shown: str) -> PackedFolder:
+def _pack(root: Path, shown: str, gitignore: bool = True) -> PackedFolder:
     files: list[str] = []
     left_out: list[LeftOut] = []
     output = io.BytesIO()
     total = 0
     with gzip.GzipFile(fileobj=output, mode="wb", compresslevel=6, mtime=0) as compressed:
         with tarfile.open(fileobj=compressed, mode="w", format=tarfile.PAX_FORMAT) as archive:
-            for count, (path, file) in enumerate(_walk([root], "", _rules_above(root), left_out), 1):
+            for count, (path, file) in enumerate(_walk([root], "", _rules_above(root) if gitignore else None, left_out), 1):
                 if count > _MAX_ENTRIES:
                     raise SourceFolderError(f"{shown} has more than {_MAX_ENTRIES} files and directories; {_TRIM_ADVICE}")
                 info = file.stat()
@@ -153,13 +170,13 @@ def _pack(root: Path, shown: str) -> PackedFolder:
     return PackedFolder(output.getvalue(), files, left_out)
 
 
-def _walk(parents: list[Path], prefix: str, inherited: list[_Rules], left_out: list[LeftOut]) -> Iterator[tuple[str, Path]]:
+def _walk(parents: list[Path], prefix: str, inherited: list[_Rules] | None, left_out: list[LeftOut]) -> Iterator[tuple[str, Path]]:
     """Yields the entries of the last directory in `parents` in a fixed order, and follows links that stay inside the first."""
-    rules = inherited + _rules_in(parents[-1], "", len(prefix))
+    rules = None if inherited is None else inherited + _rules_in(parents[-1], "", len(prefix))
     for name in sorted(os.listdir(parents[-1]), key=os.fsencode):
         path, file = prefix + name, parents[-1] / name
         is_directory = file.is_dir() and not _is_link(file)
-        reason = _why_never(file) or _why_ignored(rules, f"{path}/" if is_directory else path)
+        reason = _why_never(file) or _why_ignored(rules or [], f"{path}/" if is_directory else path)
         if reason is not None:
             left_out.append(LeftOut(path, reason))
             continue

@@ -13,19 +13,18 @@ from typing import Any
 from .sync_api import Feature
 from .sync_archive import archived_instead
 from .sync_concurrency import to_thread, uninterrupted
-from .sync_functions import perform
 from .sync_objects import list_all, read_unless
+from .sync_uploads import upload, upload_sender
 from .sync_workflow_actions import create_once
 from .arguments import checked_env, duration_of, seconds
 from .batch_files import BatchFilesError, InputFiles, LocalFiles, OutputFolder
 from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, MaskingCheck, info_of, json_lines, merged, new_batch, results_in, segments_of
 from .code import read_code
 from .errors import KruntimesError, StatusError, WaitTimeoutError
-from .functions import ApiServerFunctions, GatewayFunctions
 from .models import BatchInfo, ItemResult
 from .requests import Request, json_request, request_reader, resource_path
 from .retries import is_retryable
-from .source import PackedFolder, source_of, upload_steps
+from .source import PackedFolder, source_of
 
 Object = dict[str, Any]
 
@@ -246,11 +245,7 @@ class BatchMethods(Feature):
         if needs_results and pool is not None and "artifactStore" not in pool["spec"]:
             message = f'Runtime "{chosen}" has no artifact store, so it cannot keep results; set its spec.artifactStore, or use submit_batch'
             raise StatusError(409, "Conflict", message)
-        functions = (ApiServerFunctions if self._api.uses_api_server else GatewayFunctions)(self.namespace)
-
-        def send(body: Object) -> Object:
-            return perform(self._api, functions.upload(chosen, body))
-
+        send = upload_sender(self._api, self.namespace, chosen)
         source = found.source if found else None if script is None else {"inline": script}
         given = {
             "runtime": chosen,
@@ -304,24 +299,14 @@ class BatchMethods(Feature):
 def _stored(lines: bytearray, send: Callable[[Object], Object]) -> Object:
     if len(lines) <= MAX_INLINE_BYTES:
         return {"inline": lines.decode()}
-    return _uploaded(lines, send)
+    return upload(lines, send)
 
 
 def _stored_files(files: InputFiles, send: Callable[[Object], Object]) -> Object:
     pieces, contents = files.pieces(), []
     while piece := to_thread(next, pieces, bytearray()):
-        contents.append((_uploaded(piece, send))["upload"])
+        contents.append((upload(piece, send))["upload"])
     return {"format": "Files", **_stored(files.lines, send), **({"contents": contents} if contents else {})}
-
-
-def _uploaded(content: bytearray, send: Callable[[Object], Object]) -> Object:
-    steps = upload_steps(content)
-    try:
-        request = next(steps)
-        while True:
-            request = steps.send(send(request))
-    except StopIteration as end:
-        return dict(end.value)
 
 
 def _settings(

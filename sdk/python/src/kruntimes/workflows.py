@@ -127,7 +127,9 @@ def find_artifact(run: Mapping[str, Any], wanted: str) -> tuple[str, str, dict[s
         for job, status in jobs_of(run).items()
         for name, ref in status.get("artifacts", {}).items()
     }
-    found = [full for full, (_, name, _) in stored.items() if wanted in (full, name)]
+    output = run.get("status", {}).get("artifacts", {}).get(wanted)
+    returned = [full for full, (_, _, ref) in stored.items() if output and ref["location"] == output["location"]]
+    found = returned[:1] or [full for full, (_, name, _) in stored.items() if wanted in (full, name)]
     holder = f"WorkflowRun {run['metadata']['name']}"
     if not found:
         available = ", ".join(stored) or "none"
