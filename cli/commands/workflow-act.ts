@@ -17,6 +17,7 @@ import { forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import type { Uploads } from "../manifests/plan.ts";
 import { type Format, formatHelp, parseFormat, show } from "../output/format.ts";
 import { writeAs } from "../output/human-readable.ts";
 import { type AddCommand, duration, pairs, withExamples } from "./command.ts";
@@ -34,6 +35,7 @@ interface Flags extends ClusterFlags {
   readonly allJobs?: true;
   readonly dryRun?: true;
   readonly set?: Readonly<Record<string, string>>;
+  readonly upload?: Readonly<Record<string, string>>;
   readonly timeout?: number;
   readonly wait: boolean;
   readonly output?: string;
@@ -175,6 +177,11 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       command.option("--from-failed-step", "continue each failed job from its failed step, with its existing files");
       command.option("--failed-items", "in batch jobs, run only the items that failed or did not finish");
       command.option("--set <name=value>", "change the value of an input (repeatable)", pairs);
+      command.option(
+        "--upload <name=path>",
+        "replace an artifact input with a local file or folder (repeatable)",
+        pairs,
+      );
       command.addOption(dryRunOption());
     }
     if (verb.options.includes("skip")) {
@@ -239,10 +246,12 @@ async function act(
 ): Promise<ExitCode> {
   const { client, namespace, env } = cluster;
   const { clock, random, interrupted: signal } = env;
-  const parameters = action === "Skip" ? skipParameters(flags) : parametersOf(action, flags);
+  const uploads = flags.upload && (await (await import("../inputs/uploads.ts")).readUploads(flags.upload, env));
+  const given = action === "Skip" ? skipParameters(flags) : parametersOf(action, flags);
   const after: WorkflowRun[] = [];
   const code = await forEachName(workflowRuns, names, cluster, async (name) => {
     try {
+      const parameters = uploads ? { retry: await retryWithUploads(given?.retry, uploads, name, cluster) } : given;
       if (flags.dryRun) {
         const { dryRunRetry } = await import("../cluster/retry-dry-run.ts");
         env.out.write(`${printable(await dryRunRetry(name, parameters ?? {}, cluster))}\n`);
@@ -265,6 +274,16 @@ async function act(
     writeAs(format.as, env.out, text);
   }
   return code;
+}
+
+async function retryWithUploads(
+  retry: WorkflowActionSpec["retry"],
+  uploads: Uploads,
+  name: string,
+  cluster: ClusterContext,
+) {
+  const { spec } = await cluster.client.of(workflowRuns).get({ name, namespace: cluster.namespace });
+  return { ...retry, inputs: { ...retry?.inputs, ...(await uploads.send(spec.workflowRef?.name, cluster)) } };
 }
 
 function resultLine({

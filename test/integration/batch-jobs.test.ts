@@ -1,11 +1,11 @@
 /** Jobs with `batch` that take their items from artifacts, produce artifacts, and are retried. */
-import { readFile, writeFile } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
-import { batches, runtimes, workflowRuns } from "#api/resources.ts";
+import { batches, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { bashRuntime, claim, TestCluster, workflowRun } from "./support/cluster.ts";
+import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
@@ -163,4 +163,28 @@ test("krt groups the errors of the failed items", async () => {
     const { out, err } = await krt(...args);
     expect(out + err, args.join(" ")).toMatch(grouped);
   }
+});
+
+test("an uploaded folder supplies the items, and a Retry with another upload reruns only the jobs that use it", async () => {
+  const { list, each, last } = jobsOf("true", 'printf %s "$(cat "$1")"', printed);
+  const batch = { run: "", ...each.batch, itemsFrom: "inputs.data" };
+  await cluster.create(workflows, {
+    metadata: { name: "uploaded", namespace },
+    spec: { inputs: { data: { type: "artifact", required: true } }, jobs: { list, each: { ...each, batch }, last } },
+  });
+  const folder = join(cluster.directory, "uploaded");
+  const start = (...flags: string[]) => krt("workflow", "run", "uploaded", "--name", "uploaded", ...flags);
+  expect((await start()).err).toContain("Add --upload data=PATH.");
+  expect((await start("--upload", `data=${folder}`)).err).toContain("no such file or directory");
+  await mkdir(join(folder, "nested"), { recursive: true });
+  await writeFile(join(folder, "nested/a"), "old");
+  expect((await start("--upload", `other=${folder}`)).err).toContain('has no artifact input "other"');
+  expect(await start("--upload", `data=${folder}`)).toMatchObject({ code: 0 });
+  expect((await ended("uploaded")).last?.outputs).toEqual({ text: "old" });
+
+  await writeFile(join(folder, "nested/a"), "new");
+  expect(await krt("workflow", "retry", "uploaded", "--job", "last", "--upload", `data=${folder}`)).toMatchObject({
+    code: 0,
+  });
+  expect(await ended("uploaded", 2)).toMatchObject({ list: { attempt: 1 }, last: { outputs: { text: "new" } } });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { batches, functions, runs } from "#api/resources.ts";
+import { batches, functions, runs, workflowRuns } from "#api/resources.ts";
 import { uploadPartBytes } from "#api/upload-api.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
@@ -60,4 +60,22 @@ test("a Batch keeps its code, items and results until it is deleted", async () =
   expect(await sweep()).toBe(0);
   await client.of(batches).delete(metadata);
   expect(await sweep()).toBe(3);
+});
+
+test("a WorkflowRun keeps its original artifact inputs and those of a Retry until it is deleted", async () => {
+  const { client, clock, store } = new AgentWorld();
+  const sweep = () => sweepArtifacts({ client, clock, store, namespace, logger }, 0, new AbortController().signal);
+  async function inputsWith(text: string) {
+    await receiveUpload(store, { ...refOf(text), part: { offset: 0, data: btoa(text) } });
+    const { stored } = await receiveUpload(store, refOf(text));
+    return { data: { name: text, type: "File", ...refOf(text), ...stored }, other: "text" };
+  }
+  const spec = { workflowRef: { name: "w" }, inputs: await inputsWith("first") };
+  const run = await client.of(workflowRuns).create({ metadata: { name: "w", namespace }, spec });
+  await client
+    .of(workflowRuns)
+    .update({ ...run, status: { phase: "Pending", inputs: await inputsWith("second") } }, "status");
+  expect(await sweep()).toBe(0);
+  await client.of(workflowRuns).delete(run.metadata);
+  expect(await sweep()).toBe(2);
 });

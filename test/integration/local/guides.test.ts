@@ -98,6 +98,9 @@ async function editedExample(name: string, file: string, edit: (text: string) =>
 /** Examples that `krt local run` cannot run. test/e2e/examples.test.ts runs all of them, and tasks.test.ts the last two. */
 const forClusters = ["workspace-permissions", "session", "function"];
 
+/** Examples with several commands, which test/support/NAME-example.ts performs. */
+const withScenarios = ["sensors"];
+
 test.each(Object.entries(examples))("example %s", async (name, texts) => {
   await using server = name === "private-repository" ? await startGitServer(exampleRepository) : undefined;
   await using s3 = name === "s3-artifacts" ? await startVersitygw() : undefined;
@@ -112,7 +115,7 @@ test.each(Object.entries(examples))("example %s", async (name, texts) => {
 test("every example is tested, is listed in the index, and starts with a comment", async () => {
   const entries = await readdir(join(root, "examples"), { withFileTypes: true });
   const names = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
-  expect(names.sort()).toEqual([...Object.keys(examples), ...forClusters].sort());
+  expect(names.sort()).toEqual([...Object.keys(examples), ...forClusters, ...withScenarios].sort());
   const index = await readFile(join(root, "examples/README.md"), "utf8");
   for (const name of names) {
     expect(index).toContain(`](${name}/`);

@@ -1,4 +1,5 @@
 import { batchEntry } from "#api/batches.ts";
+import { inputArtifacts } from "#api/input-artifacts.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { runUidOf } from "#stores/location.ts";
@@ -19,8 +20,9 @@ export function artifactRules(world: World, report: Report): Rule {
       for (const { metadata } of world.objects(batches)) {
         if (batchEntry(metadata.uid) === runUid) report(rule, subject, `Batch ${metadata.name} exists`);
       }
-      for (const { metadata, status } of world.objects(workflowRuns)) {
+      for (const { metadata, spec, status } of world.objects(workflowRuns)) {
         const refs = Object.values(status?.jobs ?? {}).flatMap(({ artifacts }) => Object.values(artifacts ?? {}));
+        refs.push(...Object.values(status?.artifacts ?? {}), ...inputArtifacts(spec.inputs).map(([, ref]) => ref));
         if (refs.some((ref) => runUidOf(ref) === runUid))
           report(rule, subject, `WorkflowRun ${metadata.name} has them`);
       }

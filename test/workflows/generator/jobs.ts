@@ -74,7 +74,7 @@ function generateJob(
     ...needs.map(scopeOf),
   );
   const isMatrix = dice.chance(owner.depth === 0 ? 0.22 : 0.08);
-  const isCall = owner.depth < maxDepth && dice.chance(0.13);
+  const isCall = owner.depth < maxDepth && dice.chance(singleFilesOf(needs).length > 0 ? 0.3 : 0.13);
   const scope = isMatrix ? mergeScopes(outer, matrixScope) : outer;
   const generate = isCall ? generateCall : wants("batch", 0.07) ? generateBatch : generateStepsJob;
   const job = generate(context, { id, owner, needs, scope, isMatrix });
@@ -136,9 +136,28 @@ function generateStrategy(
   };
 }
 
-function generateCall({ dice, addWorkflow }: GeneratorContext, { id, owner, scope }: JobPosition): GeneratedJob {
-  const inputs = { ...generateInputs(dice), text: generateValue(dice, scope) };
-  return { id, output: "value", spec: { uses: addWorkflow(owner.depth + 1), with: inputs } };
+/** Returns the references that name one artifact of these jobs. */
+export const singleFilesOf = (jobs: readonly GeneratedJob[]): { from: string }[] =>
+  jobs.flatMap(({ downloads = [] }) =>
+    downloads.flatMap(({ from }) => (/^jobs\.\w+\.artifacts\./.test(from) ? { from } : [])),
+  );
+
+/** Every called Workflow has an optional artifact input. */
+const inputFilesOf = ({ depth }: JobOwner) => (depth > 0 ? [{ from: "inputs.file" }] : []);
+
+function generateCall(
+  { dice, addWorkflow, returningFile }: GeneratorContext,
+  { id, owner, needs, scope }: JobPosition,
+): GeneratedJob {
+  const files = [...singleFilesOf(needs), ...inputFilesOf(owner)];
+  const inputs = {
+    ...generateInputs(dice),
+    text: generateValue(dice, scope),
+    ...(files.length > 0 && { file: dice.pick(files) }),
+  };
+  const uses = addWorkflow(owner.depth + 1);
+  const downloads = [".result", ""].map((name) => ({ from: `jobs.${id}.artifacts${name}`, path: id }));
+  return { id, output: "value", spec: { uses, with: inputs }, ...(returningFile.has(uses) && { downloads }) };
 }
 
 /** As in test/simulation/item-worker.ts, an item is a duration in milliseconds, and fails if it ends in 7. */
@@ -164,13 +183,16 @@ function generateBatch(
 
 function generateStepsJob(context: GeneratorContext, { id, owner, needs, scope, isMatrix }: JobPosition): GeneratedJob {
   const { dice, runtimes, wants } = context;
-  const hasFile = wants("artifacts", 0.3);
+  const hasFile = wants("artifacts", owner.depth > 0 ? 0.5 : 0.3);
   const hasItems = !hasFile && !isMatrix && wants("artifacts", 0.15);
   const { steps, output } = generateSteps(context, {
     kind: isMatrix ? "matrix" : "job",
     label: `${owner.name}/${id}`,
     scope,
-    downloads: needs.flatMap(({ downloads = [] }) => downloads),
+    downloads: [
+      ...needs.flatMap(({ downloads = [] }) => downloads),
+      ...inputFilesOf(owner).map((file) => ({ ...file, path: "input" })),
+    ],
     uploads: [
       ...(hasFile ? [`sim artifact file-${isMatrix ? embed("matrix.size") : 1}`] : []),
       ...(hasFile && isMatrix ? ["sim artifact part"] : []),

@@ -2,7 +2,7 @@ import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import type { Dice } from "#test/simulation/dice.ts";
 import { declaredInputs, generateInputs, inputScope } from "./inputs.ts";
-import { type GeneratedJob, generateJobs, type JobOwner } from "./jobs.ts";
+import { type GeneratedJob, generateJobs, type JobOwner, singleFilesOf } from "./jobs.ts";
 import { embed, type Feature, type GeneratorContext, generateConcurrency, generateEnv } from "./scope.ts";
 import { generateSteps } from "./steps.ts";
 
@@ -40,6 +40,7 @@ export function generateProgram(dice: Dice, options: ProgramOptions): Program {
     groupPrefix,
     approvers,
     wants: (feature, probability) => dice.chance(probability) && !without.includes(feature),
+    returningFile: new Set(),
     addAction() {
       const action = `${name}-action${++count}`;
       actions[action] = generateAction(context, action);
@@ -70,7 +71,13 @@ function generateWorkflow(context: GeneratorContext, owner: JobOwner): WorkflowS
   const { dice, wants } = context;
   const jobs = generateJobs(context, owner);
   const { id, output } = dice.pick(jobs);
-  const declarations = { inputs: declaredInputs, outputs: { value: { value: embed(`jobs.${id}.outputs.${output}`) } } };
+  const files = singleFilesOf(jobs);
+  const result = owner.depth > 0 && files.length > 0 && dice.pick(files);
+  if (result) context.returningFile.add(owner.name);
+  const declarations = {
+    inputs: { ...declaredInputs, ...(owner.depth > 0 && { file: { type: "artifact" as const } }) },
+    outputs: { value: { value: embed(`jobs.${id}.outputs.${output}`) }, ...(result && { result }) },
+  };
   return {
     ...(dice.chance(0.1) ? { on: { workflow_call: declarations } } : declarations),
     ...generateEnv(dice, "workflow", inputScope),

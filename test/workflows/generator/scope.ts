@@ -16,6 +16,8 @@ export interface GeneratorContext {
   addAction(): string;
   /** Adds a Workflow to the program, and returns its name. */
   addWorkflow(depth: number): string;
+  /** The Workflows that return the artifact `result`. */
+  readonly returningFile: Set<string>;
 }
 
 /** The expressions that are valid at one position in a workflow. */

@@ -2,6 +2,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import { cleanupLimit } from "./cleanup.ts";
 import { type Contexts, hasStatusFunction, holds, render, type Status, tryEvaluate } from "./expressions.ts";
 import { joinGroup } from "./groups.ts";
+import { withArtifactOutputs } from "./passed-artifacts.ts";
 import {
   canStartWork,
   conclusionOf,
@@ -50,7 +51,11 @@ export function* runWorkflow(state: RunState): Task<JobResult> {
   const isFinal = member.isReplaced || results.some((job) => job.isFinal);
   const failed = results.flatMap((job) => job.instances ?? job).filter((job) => conclusionOf(job) === "failure");
   const causes = failed.length > 0 ? failed.flatMap((job) => job.causes ?? ("Other" as const)) : undefined;
-  return { causes, ...withOutputs(phase, declarationsOf(workflow).outputs, runContexts(run)), isFinal };
+  return {
+    causes,
+    ...withArtifactOutputs(run, withOutputs(phase, declarationsOf(workflow).outputs, runContexts(run))),
+    isFinal,
+  };
 }
 
 /** Returns the status functions for a job's `if`. */

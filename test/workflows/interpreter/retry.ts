@@ -166,7 +166,7 @@ export function lacksKeptArtifact(old: StoredRun, { workflow, jobs: kept }: Stor
   const mayStaySkipped = (id: string) =>
     neverRan(required(old.jobs.get(id))) && [id, ...dependenciesOf(workflow, id)].some(canSkip);
   return Object.entries(workflow.jobs)
-    .filter(([id, job]) => !kept.has(id) && !job.batch && !mayStaySkipped(id))
+    .filter(([id]) => !kept.has(id) && !mayStaySkipped(id))
     .flatMap(([, job]) => downloadsOf(job))
     .filter(({ from }) => !from.includes(".instances."))
     .some(({ from }) => {

@@ -52,13 +52,21 @@ function* moveIfReplaced({ run, workspace, isCancelled }: StepScope): Task {
   yield anyOf(isCancelled, run.time.possibleLatency(15));
 }
 
-export const downloadsOf = ({ batch, steps = [] }: JobSpec) =>
-  batch?.itemsFrom ? [{ from: batch.itemsFrom, path: "" }] : steps.flatMap(({ artifacts = [] }) => artifacts);
+export const downloadsOf = ({ batch, steps = [], with: given = {} }: JobSpec): NonNullable<StepSpec["artifacts"]> => [
+  ...[batch?.itemsFrom, ...Object.values(given).map((value) => Object(value).from)].flatMap((from) =>
+    from ? { from, path: "" } : [],
+  ),
+  ...steps.flatMap(({ artifacts = [] }) => artifacts),
+];
 
 /** Returns `PATH=PRODUCER` for each artifact that a step receives. */
-export function findDownloads(run: Pick<RunState, "jobs">, downloads: NonNullable<StepSpec["artifacts"]>): string[] {
+export function findDownloads(
+  run: Pick<RunState, "jobs" | "inputs">,
+  downloads: NonNullable<StepSpec["artifacts"]>,
+): string[] {
   return downloads.flatMap(({ from, pattern = "*", path }) => {
     const [, id = "", , name] = from.replace(".instances.*", "").split(".");
+    if (from.startsWith("inputs.")) return run.inputs[id] ? `${path}=${run.inputs[id]}` : [];
     const job = run.jobs.get(id);
     if (from.includes(".instances.")) {
       return (job?.instances ?? []).flatMap(({ phase, artifacts = {} }, index) => {

@@ -20,12 +20,13 @@ export function resolveInputs({ inputs = {} }: Declarations, given: Contexts): C
 /** Evaluates the outputs of a job, an Action or a Workflow. A missing value turns a success into a failure. */
 export function withOutputs(
   phase: Phase,
-  declared: Readonly<Record<string, string | { value: string }>> | undefined,
+  declared: Readonly<Record<string, string | { value?: string }>> | undefined,
   contexts: Contexts,
 ): { phase: Phase; outputs: Strings } {
   const outputs: Strings = {};
   let isComplete = true;
   for (const [name, output] of Object.entries(declared ?? {})) {
+    if (typeof output !== "string" && output.value === undefined) continue;
     const value = tryEvaluate(() => render(typeof output === "string" ? output : output.value, contexts));
     if (value === undefined) isComplete = false;
     else if (value !== "" || phase === "Succeeded") outputs[name] = value;

@@ -4,6 +4,7 @@ import type { JobBatch, JobSpec } from "#api/kinds/job.ts";
 import { failsAlways } from "#test/simulation/item-worker.ts";
 import { jsonEqual } from "#util/json.ts";
 import { type Contexts, renderAll, type Strings, tryEvaluate } from "./expressions.ts";
+import { argumentsOf } from "./passed-artifacts.ts";
 import { downloadsOf, findDownloads } from "./script.ts";
 import { canStartWork, type JobResult, newRunState, type RunState, required } from "./state.ts";
 import { runSteps } from "./steps.ts";
@@ -27,7 +28,11 @@ export interface Instance {
 export function hasInputs({ run, job, contexts }: Instance): boolean {
   const downloads = downloadsOf(job);
   return (
-    tryEvaluate(() => [findDownloads(run, downloads), renderAll({ ...job.env, ...job.with }, contexts)]) !== undefined
+    tryEvaluate(() => [
+      findDownloads(run, downloads),
+      renderAll(job.env, contexts),
+      argumentsOf(run, job, contexts),
+    ]) !== undefined
   );
 }
 
@@ -60,7 +65,7 @@ function* runCall(
   runWorkflow: RunWorkflow,
 ): Task<JobResult> {
   const workflow = required(run.program.workflows[name]);
-  const given = renderAll(job.with, contexts);
+  const given = argumentsOf(run, job, contexts);
   run.applied.add("job: calls a Workflow");
   function* propagateStop(): Task {
     yield isCancelled;

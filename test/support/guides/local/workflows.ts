@@ -29,6 +29,13 @@ export const workflows: readonly BlockTest[] = [
     output: "...app-1.2.tgz...stable",
   },
   {
+    page: "docs/concepts/workflow-files.md",
+    contains: "--upload",
+    script: (block) =>
+      `awk '/^\`\`\`/ { n++; next } n == 1' docs/concepts/workflow-files.md > sort.yaml\n${block}cat sorted.txt`,
+    output: "apple\npear",
+  },
+  {
     page: "docs/reference/expressions.md",
     contains: "words(steps",
     replace: { "curl -d": "echo", ' "$URL"': "" },
