@@ -155,17 +155,27 @@ export type StartRequest = Infer<typeof StartRequest>;
 export const ActionRequest = Type.Object({
   action: Enum(workflowActionVerbs, { description: "What to do with the WorkflowRun." }),
   parameters: Type.Optional(
-    Resource<Pick<WorkflowActionSpec, "resume" | "stop" | "retry">>(
-      "The field `resume`, `stop` or `retry` of the WorkflowAction. The API server validates it.",
+    Resource<Pick<WorkflowActionSpec, "resume" | "stop" | "retry" | "skip">>(
+      "The field `resume`, `stop`, `retry` or `skip` of the WorkflowAction. The API server validates it.",
     ),
   ),
 });
 
-export const RetryPreviewRequest = Closed({
-  nodeFieldSelector: Type.Optional(Type.String({ description: "Selects the jobs.", maxLength: 1024 })),
-  restartSuccessful: Type.Optional(Flag("Whether the selected jobs run again even if they succeeded.")),
-  failedItems: Type.Optional(Flag("Whether batch jobs keep their successful items.")),
-  fromFailedStep: Type.Optional(Flag("Whether jobs keep their finished steps.")),
+export const PreviewRequest = Closed({
+  retry: Type.Optional(
+    Closed({
+      nodeFieldSelector: Type.Optional(Type.String({ description: "Selects the jobs.", maxLength: 1024 })),
+      restartSuccessful: Type.Optional(Flag("Whether the selected jobs run again even if they succeeded.")),
+      failedItems: Type.Optional(Flag("Whether batch jobs keep their successful items.")),
+      fromFailedStep: Type.Optional(Flag("Whether jobs keep their finished steps.")),
+    }),
+  ),
+  skip: Type.Optional(
+    Closed({
+      nodeFieldSelector: Type.String({ description: "Selects the jobs.", maxLength: 1024 }),
+      outputParameters: Type.Optional(MapOf(Type.String(), { description: "The outputs of the skipped jobs." })),
+    }),
+  ),
 });
 
 export const ScheduleRequest = Closed({

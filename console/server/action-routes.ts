@@ -42,7 +42,7 @@ export function addActionRoutes(app: FastifyInstance, callerOf: CallerOf, { cloc
       method: "POST",
       url: "/api/actions/:namespace/:name",
       operationId: "performAction",
-      summary: "Suspends, resumes, stops, terminates or retries a WorkflowRun",
+      summary: "Suspends, resumes, stops, terminates or retries a WorkflowRun, or skips a job",
       body: ActionRequest,
       responses: { 200: { description: "The action has succeeded.", schema: ActionResult } },
     },

@@ -11,7 +11,7 @@ import { buildGraph } from "#workflows/graph.ts";
 import { plainJobs } from "#workflows/plain/jobs.ts";
 import type { PlainStep } from "#workflows/plain/model.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import { readSnapshot } from "#workflows/snapshot.ts";
+import { readSnapshot, type Snapshot } from "#workflows/snapshot.ts";
 import { submittedSpec } from "#workflows/submitted.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import type { PlannedJob, PlannedStep } from "../protocol.ts";
@@ -31,12 +31,20 @@ export async function plannedJobs(
   titleOf: TitleOf,
 ): Promise<PlannedJob[]> {
   const run = await client.of(workflowRuns).get({ namespace, name });
-  const workflow = run.spec.jobs === undefined ? await workflowOf(client, run) : undefined;
+  const snapshot = await snapshotOf(client, run);
+  const workflow = run.spec.jobs === undefined ? await workflowOf(client, run, snapshot) : undefined;
   const written = run.spec.jobs ?? workflow?.jobs ?? {};
   const jobs = plainJobs({ jobs: written });
   const { order, needs } = buildGraph(jobs, "spec.jobs").graph;
+  const called = new Map<string | undefined, WorkflowSpec | undefined>(
+    snapshot?.workflows.map((one) => [one.name, one.spec]),
+  );
+  for (const { uses } of Object.values(jobs))
+    if (uses !== undefined && !called.has(uses)) called.set(uses, await currentWorkflow(client, run, uses));
   return order.map((id) => {
-    const { name: title, timeout, outputs, steps = [] } = jobs[id] ?? {};
+    const { name: title, timeout, uses, steps = [] } = jobs[id] ?? {};
+    const spec = called.get(uses);
+    const outputs = (spec ? plainTriggers(spec) : jobs[id])?.outputs;
     return {
       id,
       ...(title !== undefined && { title: titleOf(title, workflow, run) }),
@@ -64,7 +72,7 @@ function plannedStep({ name, title, suspend, uses, run, task }: PlainStep): Plan
 /** Returns the inputs of the current attempt of a WorkflowRun, including the defaults if the user can read the Workflow. */
 export async function runInputs(client: Client, namespace: string, name: string): Promise<Record<string, unknown>> {
   const run = await client.of(workflowRuns).get({ namespace, name });
-  const workflow = await workflowOf(client, run);
+  const workflow = await workflowOf(client, run, await snapshotOf(client, run));
   const declared = Object.entries((workflow && plainTriggers(workflow).inputs) ?? {});
   // The inputs that override the contexts of a GitHub workflow are only of interest if someone has set them.
   const overrides = workflow?.github?.overrides ?? {};
@@ -74,17 +82,17 @@ export async function runInputs(client: Client, namespace: string, name: string)
   return { ...Object.fromEntries(defaults), ...(run.status?.inputs ?? run.spec.inputs) };
 }
 
-const workflowOf = async (client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> =>
-  (await frozenWorkflow(client, run)) ?? (await submittedWorkflow(client, run)) ?? (await currentWorkflow(client, run));
+const workflowOf = async (client: Client, run: WorkflowRun, snapshot: Snapshot | undefined) =>
+  snapshot?.workflow?.spec ?? (await submittedWorkflow(client, run)) ?? (await currentWorkflow(client, run));
 
-async function frozenWorkflow(client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> {
+async function snapshotOf(client: Client, run: WorkflowRun): Promise<Snapshot | undefined> {
   const name = run.status?.snapshotRef?.name;
   if (name === undefined) return undefined;
   const revision = isFromArchive(run)
     ? (await orNothing(readArchivedFamily(client, run.metadata)))?.snapshot
     : await orNothing(client.of(controllerRevisions).get({ name, namespace: run.metadata.namespace }));
   const read = revision && readSnapshot(revision, run);
-  return read?.ok ? read.snapshot.workflow?.spec : undefined;
+  return read?.ok ? read.snapshot : undefined;
 }
 
 /** The top-level run has the submitted definitions of all workflows that it calls. */
@@ -102,8 +110,7 @@ async function submittedWorkflow(client: Client, run: WorkflowRun): Promise<Work
   return undefined;
 }
 
-async function currentWorkflow(client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> {
-  const name = run.spec.workflowRef?.name;
+async function currentWorkflow(client: Client, run: WorkflowRun, name = run.spec.workflowRef?.name) {
   if (name === undefined) return undefined;
   return (await orNothing(client.of(workflows).get({ name, namespace: run.metadata.namespace })))?.spec;
 }

@@ -21,8 +21,8 @@ import { LoginCookies } from "./login-cookies.ts";
 import { addObjectRoutes } from "./object-routes.ts";
 import { addOpenApiRoute } from "./openapi.ts";
 import { requireIntent, requireLocalHost, requireSameOrigin, securityHeaders } from "./page-rules.ts";
+import { addPreviewRoutes } from "./preview-routes.ts";
 import { addReportRoutes } from "./report-routes.ts";
-import { addRetryPreviewRoutes } from "./retry-preview-routes.ts";
 import { addRunRoutes } from "./run-routes.ts";
 import { addSessionRoutes, type Introduction } from "./session-routes.ts";
 import { SharedWatches } from "./shared-watches.ts";
@@ -109,7 +109,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   addSingleSignOnRoutes(app, { ...options, cookies });
   addObjectRoutes(app, callerOf, withGithubValues);
   addActionRoutes(app, callerOf, options);
-  addRetryPreviewRoutes(app, callerOf, clock);
+  addPreviewRoutes(app, callerOf, clock);
   addStartRoutes(app, callerOf);
   addArchiveRoutes(app, callerOf);
   addWorkflowRoutes(app, callerOf, clock);

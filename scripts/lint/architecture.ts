@@ -56,7 +56,7 @@ const hosts: Readonly<Record<string, readonly string[]>> = {
   "cli/lint/server.ts": ["apiserver", "local"],
   "cli/commands/console.ts": ["console"],
   "cli/cluster/retry-dry-run.ts": ["controllers"],
-  "console/server/retry-preview-routes.ts": ["controllers"],
+  "console/server/preview-routes.ts": ["controllers"],
 };
 
 /** Front ends use `sdk/typescript/` to follow and wait. The console's server forwards watches of any kind unchanged. */

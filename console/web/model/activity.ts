@@ -22,7 +22,8 @@ const actionsOf = (run: WorkflowRun | undefined): ActivityEntry[] =>
   (run?.status?.actionHistory ?? []).map((entry) => ({ time: entry.at, text: describeAction(entry) }));
 
 function describeAction(entry: ActionHistoryEntry): string {
-  const { action, user = "an unknown user", gates, fromFailedStep, changedInputs } = entry;
+  const { action, user = "an unknown user", gates, jobs, fromFailedStep, changedInputs } = entry;
+  if (jobs !== undefined) return `${jobs} skipped by ${user}`;
   if (gates !== undefined) return `${gates} ${action === "Resume" ? "approved" : "rejected"} by ${user}`;
   return `${action}${fromFailedStep ? " from the failed step" : ""}${changedInputs ? " with changed inputs" : ""} by ${user}`;
 }

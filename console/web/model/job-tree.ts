@@ -64,6 +64,8 @@ interface Scope {
   readonly family: RunFamily;
   readonly pins: Pins;
   readonly caller?: Pick<JobNode, "path" | "label" | "attempts" | "isEarlier" | "timesOutAt">;
+  /** When the calling job's attempt ended, if it is an earlier attempt. A Retry may have continued the called run since. */
+  readonly until?: string | undefined;
 }
 
 export const jobTree = (run: WorkflowRun, family: RunFamily, pins: Pins = new Map()): JobNode[] =>
@@ -83,11 +85,13 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
   const { owner, family, pins, caller } = scope;
   const latest = owner.status?.jobs?.[id] ?? { phase: "Waiting" };
   const path = caller === undefined ? id : `${caller.path}/${id}`;
-  const attempt = pins.get(path) ?? latest.attempt ?? 1;
+  const attempt = pins.get(path) ?? attemptUntil(latest, scope.until);
   const isPinned = attempt !== (latest.attempt ?? 1);
-  const isOfAttempt = ({ metadata: { labels: own = {} } }: KubeObject) =>
-    own[labels.workflowRunUID] === owner.metadata.uid && own[labels.job] === id && own[labels.attempt] === `${attempt}`;
-  const status = isPinned ? earlierStatus(latest, attempt, family.called.values().find(isOfAttempt)) : latest;
+  const isOfJob = ({ metadata: { labels: own = {} } }: KubeObject) =>
+    own[labels.workflowRunUID] === owner.metadata.uid && own[labels.job] === id;
+  const isOfAttempt = (child: KubeObject) => isOfJob(child) && attemptOf(child) === attempt;
+  const status = isPinned ? earlierStatus(latest, attempt, [...family.called.values().filter(isOfJob)]) : latest;
+  const until = isPinned ? status.completionTime : undefined;
 
   const inputs = caller === undefined ? family.inputs : owner.spec.inputs;
   const fill = (title: string) => fillTitle(title, { matrix: latest.matrix, inputs });
@@ -124,7 +128,8 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
     outputs: planned?.outputs ?? [],
     steps:
       kind === "steps" ? steps.map((step) => (isEvaluated(step) ? step : { ...step, title: fill(step.title) })) : [],
-    children: called === undefined ? failuresFirst(instances) : jobsIn({ ...scope, owner: called, caller: position }),
+    children:
+      called === undefined ? failuresFirst(instances) : jobsIn({ ...scope, owner: called, caller: position, until }),
   };
 }
 
@@ -154,13 +159,34 @@ function namesOf(
   };
 }
 
+const attemptOf = ({ metadata }: KubeObject): number => Number(metadata.labels?.[labels.attempt]);
+
+/** Returns the last attempt that had ended at a time, or the latest attempt without a time. */
+function attemptUntil(
+  { attempts = [], attempt: number = 1, completionTime }: JobStatus,
+  until: string | undefined,
+): number {
+  const ended = [...attempts, { number, completionTime }].findLast(
+    (one) => (parseTime(one.completionTime) ?? never) <= (parseTime(until) ?? never),
+  );
+  return ended?.number ?? number;
+}
+
 /** The status keeps only the outcome of an earlier attempt. */
-function earlierStatus(latest: JobStatus, attempt: number, called: WorkflowRun | undefined): JobStatus {
+function earlierStatus(latest: JobStatus, attempt: number, calledRuns: readonly WorkflowRun[]): JobStatus {
   const { number: _, ...outcome } = latest.attempts?.find(({ number }) => number === attempt) ?? {
     number: attempt,
     phase: "Skipped",
     message: `There is no record of attempt ${attempt}.`,
   };
+  // A called run that a Retry has continued keeps the label of its first attempt.
+  const [called] = calledRuns
+    .filter(
+      (run) =>
+        attemptOf(run) === attempt ||
+        (attemptOf(run) < attempt && run.status?.rootAttempt && outcome.phase !== "Skipped"),
+    )
+    .sort((a, b) => attemptOf(b) - attemptOf(a));
   return { ...outcome, attempt, ...(called && { workflowRunName: called.metadata.name }) };
 }
 

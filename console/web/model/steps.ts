@@ -18,7 +18,7 @@ export interface ShownStep extends Omit<StepStatus, "steps"> {
 export function shownSteps(job: JobStatus | undefined, planned: PlannedJob | undefined): readonly ShownStep[] {
   const plans = new Map(planned?.steps.map((step) => [step.name, step]));
   const steps: readonly StepStatus[] =
-    job?.steps ?? [...plans.keys()].map((name) => ({ name, phase: "Waiting" as const }));
+    job?.steps ?? [...plans.keys()].map((name) => ({ name, phase: job?.phase === "Skipped" ? "Skipped" : "Waiting" }));
   return steps.flatMap(({ steps: inner = [], ...step }) => {
     const { chart = "step", answers, script, title = step.name } = plans.get(step.name) ?? {};
     return [

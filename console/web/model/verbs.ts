@@ -2,7 +2,7 @@ import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { rerunParameters } from "#sdk/workflows/rerun.ts";
+import { jobSelector, rerunParameters } from "#sdk/workflows/rerun.ts";
 import type { JobNode } from "./job-tree.ts";
 
 /** A WorkflowAction that the page offers. */
@@ -10,7 +10,9 @@ export interface Verb {
   /** The text of the button. */
   readonly label: string;
   readonly action: WorkflowActionVerb;
-  readonly parameters?: Pick<WorkflowActionSpec, "resume" | "stop" | "retry">;
+  readonly parameters?: Pick<WorkflowActionSpec, "resume" | "stop" | "retry" | "skip">;
+  /** The outputs that the user supplies for a skipped job. */
+  readonly outputs?: { readonly names: readonly string[]; readonly omitsEmpty: boolean };
   /** Whether the user can choose to keep the finished steps of the failed jobs. */
   readonly offersFailedStep?: true;
   /** A description of the action's effect. */
@@ -90,6 +92,23 @@ export function rerunVerb(run: WorkflowRun, { path, id }: Pick<JobNode, "path" |
     action: "Retry",
     parameters: { retry: rerunParameters(top) },
     meaning: `${subject} runs again with the same inputs, as do the jobs that depend on it. Cleanup jobs, such as those with "if: always()", also run again.`,
+  };
+}
+
+/** Returns the action that continues after a failed job. `top` is the job itself, or the top-level job that called it. */
+export function skipVerb(run: WorkflowRun, job: JobNode, top: JobNode): Verb | undefined {
+  const hasFailed = ({ latest: { phase, continued, reason } }: JobNode) =>
+    !continued && (phase === "Failed" || (phase === "Cancelled" && reason !== "InstanceFailed"));
+  if (!canRetry(run) || !hasFailed(job) || !hasFailed(top)) return undefined;
+  const isMatrix = top.kind === "matrix";
+  const skipped = isMatrix ? `the failed instances of ${top.id}` : `the job ${top.id}`;
+  return {
+    label: job.path === top.path ? "Skip job" : `Skip ${top.id}`,
+    action: "Skip",
+    parameters: { skip: { nodeFieldSelector: jobSelector(top.id) } },
+    // An empty output of an instance would hide the outputs of the other instances.
+    outputs: { names: top.outputs, omitsEmpty: isMatrix || top.latest.matrix !== undefined },
+    meaning: `The run continues as if ${skipped} had succeeded without artifacts, and records your name. Use this if the work was done in another way, or is not needed.`,
   };
 }
 

@@ -142,6 +142,7 @@ function RunDetails({
             key={revisits}
             run={run}
             job={job}
+            top={jobs.find(({ path }) => path === job.path.split("/")[0]) ?? job}
             step={step}
             summary={reports(finished[0]?.log)?.value?.summary}
             itemErrors={itemErrors}
@@ -199,7 +200,9 @@ function selectedJob(
   view: string | undefined,
 ): JobNode | undefined {
   const all = flatten(tree);
-  if (path !== undefined) return all.find((job) => job.path === path);
+  // The jobs of a called Workflow disappear when the calling job is skipped.
+  const isSkippedCaller = (job: JobNode) => job.status.phase === "Skipped" && path?.startsWith(`${job.path}/`);
+  if (path !== undefined) return all.find((job) => job.path === path) ?? all.find(isSkippedCaller);
   return all.length === 1 && view !== "overview" ? all[0] : undefined;
 }
 

@@ -4,6 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import type { Verb } from "../model/verbs.ts";
 import { type ConfirmedAction, ConfirmedActions } from "./confirmed-actions.tsx";
+import { Field } from "./field.tsx";
 
 interface Props {
   readonly run: WorkflowRun;
@@ -22,10 +23,10 @@ export function Actions({ run, verbs, subject = run.metadata.name, onDone, child
   const actions = verbs.map(
     (verb): ConfirmedAction => ({
       ...verb,
-      asksForReason: verb.action === "Stop",
+      asksForReason: verb.action === "Stop" || verb.action === "Skip",
       fields: <VerbFields verb={verb} />,
-      ...(verb.action === "Retry" && {
-        preview: (form) => post("retry-preview", parametersOf(verb, "", form)?.retry ?? {}),
+      ...(["Retry", "Skip"].includes(verb.action) && {
+        preview: (form) => post("action-preview", parametersOf(verb, "", form) ?? {}),
       }),
       perform: (message, form) =>
         post("actions", { action: verb.action, parameters: parametersOf(verb, message, form) }),
@@ -38,8 +39,18 @@ export function Actions({ run, verbs, subject = run.metadata.name, onDone, child
   );
 }
 
+const outputField = (name: string) => `Output ${name}`;
+
 function VerbFields({ verb }: { readonly verb: Verb }) {
-  if (!verb.offersFailedStep) return null;
+  if (!verb.offersFailedStep) {
+    return (
+      <>
+        {verb.outputs?.names.map((name) => (
+          <Field key={name} name={outputField(name)} description={undefined} options={undefined} preset="" />
+        ))}
+      </>
+    );
+  }
   return (
     <label class="check">
       <input type="checkbox" name="fromFailedStep" /> Continue from the failed step, and keep the finished steps
@@ -48,7 +59,12 @@ function VerbFields({ verb }: { readonly verb: Verb }) {
 }
 
 /** Adds what the user entered in the dialog to the parameters of a verb. */
-function parametersOf({ parameters }: Verb, message: string, form: FormData): Verb["parameters"] {
+function parametersOf({ parameters, outputs }: Verb, message: string, form: FormData): Verb["parameters"] {
+  if (parameters?.skip && outputs) {
+    const values = outputs.names.map((name) => [name, String(form.get(outputField(name)) ?? "")] as const);
+    const outputParameters = Object.fromEntries(values.filter(([, value]) => value !== "" || !outputs.omitsEmpty));
+    return { skip: { ...parameters.skip, outputParameters, ...(message !== "" && { message }) } };
+  }
   if (form.has("fromFailedStep")) return { retry: { ...parameters?.retry, fromFailedStep: true } };
   return message === "" ? parameters : { stop: { ...parameters?.stop, message } };
 }

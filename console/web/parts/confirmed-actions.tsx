@@ -14,7 +14,7 @@ export interface ConfirmedAction {
   readonly asksForReason?: boolean;
   /** Further fields of the dialog's form. */
   readonly fields?: ComponentChildren;
-  /** Predicts the effect for the form's current values. The user cannot confirm while it is loading. */
+  /** Predicts the effect for the form's checkboxes. The user cannot confirm while it is loading. */
   readonly preview?: (form: FormData) => Promise<string>;
   /** Sends the request. It may return a message about the result. */
   readonly perform: (reason: string, form: FormData) => Promise<unknown>;
@@ -74,9 +74,10 @@ function Confirm({ action, subject, onClose }: ConfirmProps) {
   const [values, setValues] = useState(() => new FormData());
   const effect = usePreview(preview, values);
   const error = state.error ?? effect?.error;
-  const change = ({ currentTarget }: { readonly currentTarget: HTMLFormElement }) => {
-    if (preview === undefined) return;
-    setValues(new FormData(currentTarget));
+  const change = ({ target, currentTarget }: Event) => {
+    // A text field changes when the user clicks the submit button, which another preview would disable.
+    if ((target as HTMLInputElement).type !== "checkbox") return;
+    setValues(new FormData(currentTarget as HTMLFormElement));
     setState(({ busy }) => ({ busy }));
   };
   useEffect(() => dialog.current?.showModal(), []);

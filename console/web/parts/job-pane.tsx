@@ -12,7 +12,7 @@ import type { JobNode } from "../model/job-tree.ts";
 import { objectPath, runPath } from "../model/paths.ts";
 import { numberIn, type RunLinks } from "../model/run-links.ts";
 import type { ShownStep } from "../model/steps.ts";
-import { rerunVerb } from "../model/verbs.ts";
+import { rerunVerb, skipVerb } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { FailedItems, type ItemErrorsOf } from "./item-errors.tsx";
 import { LogView } from "./log-view.tsx";
@@ -25,6 +25,8 @@ import { Outputs } from "./values.tsx";
 interface Props {
   readonly run: WorkflowRun;
   readonly job: JobNode;
+  /** The job itself, or the top-level job that called its Workflow. */
+  readonly top: JobNode;
   readonly step: ShownStep | undefined;
   readonly summary: string | undefined;
   readonly itemErrors: ItemErrorsOf;
@@ -36,10 +38,11 @@ interface Props {
 }
 
 /** One job: the log of one of its steps, the instances of its matrix, or the jobs of the Workflow that it calls. */
-export function JobPane({ run, job, step, summary, itemErrors, isLoading, links, may, onAction }: Props) {
+export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, links, may, onAction }: Props) {
   const { namespace = "" } = run.metadata;
   const { workflowRunName, batchName, outputs, cannotMove } = job.status;
-  const rerun = rerunVerb(run, job);
+  const skip = may.start && !isLoading ? skipVerb(run, job, top) : undefined;
+  const verbs = [skip, rerunVerb(run, job)].filter((verb) => verb !== undefined);
   const stepRun = useStepRun(namespace, step?.runName, isFromArchive(run));
   // The plan does not include the steps of Actions.
   const script = step?.path === step?.name ? step?.script : stepRun?.spec.source?.inline;
@@ -57,7 +60,9 @@ export function JobPane({ run, job, step, summary, itemErrors, isLoading, links,
         <Usage of={stepRun} />
         {step?.gate?.approvedBy !== undefined && <span>approved by {step.gate.approvedBy}</span>}
         {step?.gate?.rejectedBy !== undefined && <span>rejected by {step.gate.rejectedBy}</span>}
-        {(step ?? job.status).continued && <span class="dim">tolerated by continue-on-error</span>}
+        {(step ?? job.status).continued && job.status.phase !== "Skipped" && (
+          <span class="dim">tolerated by continue-on-error</span>
+        )}
         {step?.runName !== undefined && <a href={objectPath("runs", namespace, step.runName)}>view Run</a>}
         {script !== undefined && (
           <button type="button" aria-expanded={showsScript} onClick={() => setShowsScript(!showsScript)}>
@@ -67,7 +72,7 @@ export function JobPane({ run, job, step, summary, itemErrors, isLoading, links,
         {workflowRunName !== undefined && <a href={runPath(namespace, workflowRunName)}>{workflowRunName}</a>}
         {batchName !== undefined && <a href={objectPath("batches", namespace, batchName)}>view Batch</a>}
         {job.kind !== "matrix" && <JobAttempts job={job} step={step} links={links} />}
-        {may.act && <Actions run={run} verbs={rerun ? [rerun] : []} subject={job.label} onDone={onAction} />}
+        {may.act && <Actions run={run} verbs={verbs} subject={job.label} onDone={onAction} />}
       </header>
       {cannotMove !== undefined && <p class="notice">This job cannot leave its Pod: {cannotMove}</p>}
       {showsScript && script !== undefined && (
@@ -173,7 +178,7 @@ function whyNoLog(step: ShownStep, job: JobNode): string {
   const message = stepMessage(step);
   if (phase === "Suspended") return "This gate is waiting. Its form is at the top of the page.";
   if (message !== undefined) return message;
-  if (phase === "Waiting") return job.status.message ?? "This step has not started.";
+  if (phase === "Waiting" || job.status.phase === "Skipped") return job.status.message ?? "This step has not started.";
   if (chart === "step-action") return "This step uses an Action. Select one of the Action's steps to see its log.";
   return phase === "Running" ? "This step is starting." : "This step has no log.";
 }

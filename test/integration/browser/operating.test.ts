@@ -107,6 +107,27 @@ test("a Retry names the jobs that it repeats, and can continue from the failed s
   await region(page, "Activity").getByText("Retry from the failed step by").waitFor();
 });
 
+test("a failed call is skipped with the outputs that its Workflow declares", async () => {
+  const { cluster } = world;
+  const spec = { outputs: { rows: { value: "0" } }, jobs: { pull: job([], { run: "false" }) } };
+  await cluster.create(workflows, { metadata: { name: "fetch", namespace }, spec });
+  const report = job(["fetch"], { run: `test ${expression("needs.fetch.outputs.rows")} = 42` });
+  await cluster.create(workflowRuns, workflowRun("manual", { fetch: { uses: "fetch" }, report }));
+  const page = await open("workflowruns/manual/fetch%2Fpull");
+  await button(page, "Skip fetch").click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByText(/If you skip fetch, .*\(report\)/).waitFor();
+  await dialog.getByLabel("Reason").fill("fetched by hand");
+  await dialog.getByLabel("Output rows").fill("42");
+  await button(dialog, "Skip fetch").click();
+  await succeeded("manual");
+  await region(page, "Job fetch")
+    .getByText(/skipped by .*: fetched by hand/)
+    .waitFor();
+  await page.getByRole("link", { name: "Overview" }).click();
+  await region(page, "Activity").getByText("fetch skipped by").waitFor();
+});
+
 test("a stopped run names itself in its advice, and its cancelled and skipped jobs look different", async () => {
   await world.cluster.create(
     workflowRuns,

@@ -196,8 +196,9 @@ describe("a run with 35 jobs, a matrix, a called Workflow and two failures", () 
     await logLine(page, testError).waitFor();
     expect(await focusedText(page)).toContain("windows, 22, 4");
     expect(await page.evaluate("scrollY")).toBe(100);
+    await page.getByRole("button", { name: "Skip job" }).waitFor();
     const stops: string[] = [];
-    for (let count = 0; count < 7; count++) {
+    for (let count = 0; count < 8; count++) {
       await page.keyboard.press("Tab");
       stops.push(await page.evaluate<string>("document.activeElement.ariaLabel ?? document.activeElement.innerText"));
     }
@@ -205,6 +206,7 @@ describe("a run with 35 jobs, a matrix, a called Workflow and two failures", () 
     expect(stops).toEqual([
       "view Run",
       "Show script",
+      "Skip job",
       "Re-run job",
       "Search the log",
       "Timestamps",
@@ -307,6 +309,8 @@ test("a link to a line opens the same log after a Retry, and earlier attempts ca
   await logLine(page, "output of attempt 2").waitFor();
   await page.goto(link);
   await page.locator(".line.current").getByText("output of attempt 1").waitFor();
+  await page.goto(link.replace(/\?.*/, "?attempt=1"));
+  await logLine(page, "output of attempt 1").waitFor();
 });
 
 test("one job or all jobs can be re-run, and each attempt keeps its log", async () => {
