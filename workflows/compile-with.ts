@@ -17,8 +17,7 @@ export function compileWith(
   inputs: ReadonlyMap<string, InputPlan> | undefined,
   used: string,
   scope: Scope,
-  path: string,
-  artifacts: readonly string[] = [],
+  { path, artifacts = [] }: { readonly path: string; readonly artifacts?: readonly string[] },
 ): { with: Map<string, Template>; errors: FieldError[] } {
   const compiled = new Map<string, Template>();
   const errors: FieldError[] = [];

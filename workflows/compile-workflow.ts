@@ -15,7 +15,7 @@ import { following } from "./follow-uses.ts";
 import { buildGraph } from "./graph.ts";
 import { checkIdentifiers } from "./identifiers.ts";
 import { compileInputs } from "./inputs.ts";
-import { compileArtifactOutputs } from "./passed-artifacts.ts";
+import { artifactDeclarations, compileArtifactOutputs } from "./passed-artifacts.ts";
 import { plainJobs } from "./plain/jobs.ts";
 import { plainTriggers } from "./plain/triggers.ts";
 import { type Compiled, gateOf, type JobPlan, type StepPlan, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
@@ -100,8 +100,15 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
     ...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(where.path, "on", "schedule", at))),
   );
   if (on.webhook) compileWebhook(on.webhook, inputs, where.path, errors);
-  const artifactInputs = inputNames.filter((name) => inputs.get(name)?.type === "artifact");
-  const context = { jobs, graph, inputs: inputNames, artifactInputs, variables: [...env.keys()], uses, where };
+  const context = {
+    jobs,
+    graph,
+    inputs: inputNames,
+    ...artifactDeclarations(inputs, uses),
+    variables: [...env.keys()],
+    uses,
+    where,
+  };
   const plans = new Map<string, JobPlan>();
   for (const id of graph.order) {
     const job = jobs[id];

@@ -1,29 +1,31 @@
 /** The artifacts that a job passes to a Workflow, and that a Workflow returns. Only their references move. */
+
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { isObject } from "#util/json.ts";
 import { type ArtifactFailure, resolveReference } from "./artifacts.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
-import type { Scope } from "./expressions/scopes.ts";
-import { type FieldError, under } from "./field-error.ts";
+import { under } from "./field-error.ts";
 import type { InputPlan } from "./inputs.ts";
 import {
   type ArtifactReference,
   type ArtifactSource,
   checkArtifactName,
   compileSingleArtifact,
-  type Sources,
+  type ReferenceContext,
 } from "./references.ts";
+import type { Uses } from "./uses.ts";
 import { memberOf } from "./values.ts";
 
-interface CompileContext {
-  readonly sources: Sources;
-  readonly scope: Scope;
-  /** The path of `with` or `outputs`. */
-  readonly path: string;
-  readonly errors: FieldError[];
-}
+/** Returns the artifacts that a Workflow takes, and that the Workflows which it calls return. */
+export const artifactDeclarations = (inputs: ReadonlyMap<string, InputPlan>, uses: Uses) => ({
+  artifactInputs: [...inputs].flatMap(([name, { type }]) => (type === "artifact" ? name : [])),
+  artifactOutputsOf(workflow: string): string[] | undefined {
+    const used = uses.workflow(workflow);
+    return used.kind === "plan" ? [...(used.plan.artifactOutputs?.keys() ?? [])] : undefined;
+  },
+});
 
 /**
  * Compiles the artifacts in a job's `with`. `handled` also names those that are invalid.
@@ -34,7 +36,7 @@ export function compileArtifactArguments(
   job: string,
   given: Readonly<Record<string, unknown>>,
   declared: ReadonlyMap<string, InputPlan> | undefined,
-  { sources, scope, path, errors }: CompileContext,
+  { sources, scope, path, errors }: ReferenceContext,
 ): { artifacts: Map<string, ArtifactSource>; handled: string[] } {
   const artifacts = new Map<string, ArtifactSource>();
   const handled: string[] = [];
@@ -53,7 +55,7 @@ export function compileArtifactArguments(
         invalid(at, `input "${name}" is an artifact`, "Use {from: jobs.JOB.artifacts.NAME} or {from: inputs.NAME}."),
       );
     } else {
-      const source = compileSingleArtifact(from, job, sources, scope, under(at, "from"), errors);
+      const source = compileSingleArtifact(from, job, { sources, scope, path: under(at, "from"), errors });
       if (source !== undefined) artifacts.set(name, source);
     }
   }
@@ -63,14 +65,14 @@ export function compileArtifactArguments(
 /** @param outputs the `from` of each output */
 export function compileArtifactOutputs(
   outputs: ReadonlyMap<string, string>,
-  { sources, scope, path, errors }: CompileContext,
+  { sources, scope, path, errors }: ReferenceContext,
 ): Map<string, ArtifactReference> {
   const references = new Map<string, ArtifactReference>();
   for (const [name, from] of outputs) {
     const violation = checkArtifactName(name);
     if (violation !== undefined) errors.push(invalid(under(path, name), violation.message, violation.advice));
     const at = under(path, name, "from");
-    const source = compileSingleArtifact(from, undefined, sources, scope, at, errors);
+    const source = compileSingleArtifact(from, undefined, { sources, scope, path: at, errors });
     if (source === undefined) continue;
     // Agents serve every artifact that a status lists, so a status must not list a reference that a user wrote.
     if ("input" in source)

@@ -3,7 +3,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import { buildGraph } from "./graph.ts";
 import { checkIdentifiers } from "./identifiers.ts";
 import { plainJobs } from "./plain/jobs.ts";
-import { checkArtifacts, parseArtifactReference } from "./references.ts";
+import { checkArtifacts, isFromJob, parseArtifactReference } from "./references.ts";
 import { scope } from "./testing/templates.ts";
 
 const plain = { text: "dist.tgz", expressions: [] };
@@ -61,7 +61,7 @@ test("without a name all matches are selected, and a name with a pattern is reje
     { from, pattern: "a-*", path: "some" },
     { from: `${from}.dist`, pattern: "*", path: "one" },
   );
-  expect(references.map(({ name, isPattern }) => [name.text, isPattern])).toEqual([
+  expect(references.filter(isFromJob).map(({ name, isPattern }) => [name.text, isPattern])).toEqual([
     ["*", true],
     ["a-*", true],
   ]);

@@ -5,7 +5,6 @@ import { compileTemplate, type Template } from "./expressions/compile.ts";
 import type { Scope } from "./expressions/scopes.ts";
 import { type FieldError, listOf, under } from "./field-error.ts";
 import type { JobGraph } from "./graph.ts";
-import type { Uses } from "./uses.ts";
 
 /** An artifact that a step downloads from another job. */
 export interface ArtifactReference {
@@ -35,7 +34,16 @@ export interface Sources {
   readonly jobs: Readonly<Record<string, JobSpec>>;
   readonly graph: JobGraph;
   readonly artifactInputs?: readonly string[];
-  readonly uses?: Pick<Uses, "workflow">;
+  /** Returns the names of a Workflow's artifact outputs, if the Workflow is known. */
+  artifactOutputsOf?(workflow: string): readonly string[] | undefined;
+}
+
+export interface ReferenceContext {
+  readonly sources: Sources;
+  readonly scope: Scope;
+  /** The path of the field that is compiled. */
+  readonly path: string;
+  readonly errors: FieldError[];
 }
 
 type ParsedReference = Pick<ArtifactReference, "job" | "perInstance"> & { readonly name?: string };
@@ -106,10 +114,7 @@ export function checkArtifacts(
 export function compileSingleArtifact(
   from: string,
   jobId: string | undefined,
-  sources: Sources,
-  scope: Scope,
-  field: string,
-  errors: FieldError[],
+  { sources, scope, path: field, errors }: ReferenceContext,
 ): ArtifactSource | undefined {
   const source = checkSource(from, jobId, sources);
   if ("input" in source) return { ...source, path: "" };
@@ -142,7 +147,7 @@ export function checkArtifactName(name: string): PathViolation | undefined {
 function checkSource(
   from: string,
   jobId: string | undefined,
-  { jobs, graph, artifactInputs = [], uses }: Sources,
+  { jobs, graph, artifactInputs = [], artifactOutputsOf }: Sources,
 ): ParsedReference | { input: string } | PathViolation {
   if (from.startsWith("inputs.")) {
     const input = from.slice("inputs.".length);
@@ -189,9 +194,8 @@ function checkSource(
       return { message: `job "${job}" has no artifact "${name}"`, advice: "Use results.jsonl or files." };
     }
   }
-  const used = called === undefined ? undefined : uses?.workflow(called);
-  if (used?.kind === "plan") {
-    const returned = [...(used.plan.artifactOutputs?.keys() ?? [])];
+  const returned = called === undefined ? undefined : artifactOutputsOf?.(called);
+  if (returned !== undefined) {
     const isLiteral = name !== undefined && !name.includes("${{");
     if (isLiteral ? !returned.includes(name) : returned.length === 0) {
       return {

@@ -58,7 +58,12 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
   const itemsFrom =
     from === undefined
       ? undefined
-      : compileSingleArtifact(from, id, workflow, scopes.head, under(path, "batch", "itemsFrom"), errors);
+      : compileSingleArtifact(from, id, {
+          sources: workflow,
+          scope: scopes.head,
+          path: under(path, "batch", "itemsFrom"),
+          errors,
+        });
   const pipefail = job.defaults?.run?.shell === "bash" && !run.startsWith("#!");
   return {
     work: {

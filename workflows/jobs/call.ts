@@ -36,7 +36,10 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
   const artifactErrors: FieldError[] = [];
   const context = { sources: workflow, scope: scopes.head, path: under(path, "with"), errors: artifactErrors };
   const { artifacts, handled } = compileArtifactArguments(id, job.with ?? {}, inputs, context);
-  const { with: values, errors } = compileWith(job.with, inputs, `Workflow "${name}"`, scopes.head, path, handled);
+  const { with: values, errors } = compileWith(job.with, inputs, `Workflow "${name}"`, scopes.head, {
+    path,
+    artifacts: handled,
+  });
   const isGated = used.kind === "plan" && used.plan.jobs.values().some(hasGate);
   return {
     work: {

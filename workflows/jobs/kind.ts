@@ -4,17 +4,17 @@ import type { JobScopes } from "../expressions/scopes.ts";
 import type { JobGraph } from "../graph.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { Where } from "../plan.ts";
+import type { Sources } from "../references.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import type { Uses } from "../uses.ts";
 
 /** The workflow-level context in which jobs are compiled. */
-export interface Workflow {
+export interface Workflow extends Required<Sources> {
   readonly jobs: Readonly<Record<string, PlainJob>>;
   readonly graph: JobGraph;
   /** Names of its inputs and of its variables. */
   readonly inputs: readonly string[];
   readonly variables: readonly string[];
-  readonly artifactInputs: readonly string[];
   readonly uses: Uses;
   readonly where: Where;
 }

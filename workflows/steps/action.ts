@@ -28,7 +28,7 @@ function compileUse(spec: StepSpec, action: string, scope: Scope, path: string, 
   const used = uses.action(action);
   const plan = used.kind === "plan" ? used.plan : emptyAction;
   const inputs = used.kind === "plan" ? plan.inputs : undefined;
-  const { with: values, errors } = compileWith(spec.with, inputs, `Action "${action}"`, scope, path);
+  const { with: values, errors } = compileWith(spec.with, inputs, `Action "${action}"`, scope, { path });
   return {
     work: { kind: "action", action, plan, with: values },
     errors: [...useErrors(used, under(path, "uses")), ...errors],

@@ -163,7 +163,7 @@ function changedInputs({ inputs, on }: WorkflowSpec, { spec, status }: WorkflowR
   const before: Record<string, unknown> = { ...spec.inputs, ...status?.inputs };
   return Object.entries(given).flatMap(([name, value]) => {
     const { type = "string", options, default: fallback } = declared?.[name] ?? {};
-    const empty = { string: "", number: 0, boolean: false, choice: options?.[0] }[type];
+    const empty = { string: "", artifact: "", number: 0, boolean: false, choice: options?.[0] }[type];
     return String(before[name] ?? fallback ?? empty) === String(value) ? [] : [name];
   });
 }
