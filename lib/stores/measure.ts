@@ -1,17 +1,23 @@
 import { createHash } from "node:crypto";
+import { BlockHash } from "./block-hash.ts";
 import { ArtifactInvalidError, type PutOptions, type StoredArtifact } from "./port.ts";
 import { abortable } from "./streams.ts";
 
 /** The bytes of a put, with its options enforced. */
 export interface Measured {
   readonly bytes: AsyncIterable<Uint8Array>;
-  /** Returns the measurements of the bytes read so far. */
+  /** Returns the measurements, once all bytes have been read. */
   result(): Omit<StoredArtifact, "location">;
 }
 
 /** @param path the path being stored. The error for too many bytes names its last segment. */
-export function measure(path: string, source: AsyncIterable<Uint8Array>, { maxBytes, signal }: PutOptions): Measured {
-  const hash = createHash("sha256");
+export function measure(
+  path: string,
+  source: AsyncIterable<Uint8Array>,
+  { maxBytes, signal, hashesBlocks }: PutOptions,
+): Measured {
+  const hash = hashesBlocks ? new BlockHash() : createHash("sha256");
+  let digest = "";
   let sizeBytes = 0;
   async function* bytes() {
     for await (const chunk of abortable(source, signal)) {
@@ -20,9 +26,10 @@ export function measure(path: string, source: AsyncIterable<Uint8Array>, { maxBy
         const name = path.slice(path.lastIndexOf("/") + 1);
         throw new ArtifactInvalidError(`artifact "${name}" exceeds the limit of ${maxBytes} bytes`);
       }
-      hash.update(chunk);
+      await hash.update(chunk);
       yield chunk;
     }
+    digest = `sha256:${await hash.digest("hex")}`;
   }
-  return { bytes: bytes(), result: () => ({ sizeBytes, digest: `sha256:${hash.copy().digest("hex")}` }) };
+  return { bytes: bytes(), result: () => ({ sizeBytes, digest }) };
 }

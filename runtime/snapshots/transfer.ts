@@ -2,7 +2,13 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { parseArchive } from "#api/workspace-archive.ts";
 import type { WorkspaceLayout } from "#files/layout.ts";
 import { measure } from "#stores/measure.ts";
-import { ArtifactInvalidError, type ArtifactStore, type CacheStore, type OpenedArtifact } from "#stores/port.ts";
+import {
+  ArtifactInvalidError,
+  type ArtifactStore,
+  type CacheStore,
+  type OpenedArtifact,
+  type PutOptions,
+} from "#stores/port.ts";
 import { snapshotTarget } from "#stores/snapshots.ts";
 import { type SessionFiles, snapshotLimits } from "./format.ts";
 import { packSnapshot } from "./pack.ts";
@@ -34,7 +40,7 @@ export async function loadSnapshot(
   ref: ArtifactRef,
   signal: AbortSignal,
 ): Promise<void> {
-  await unpackVerified(session, await store.open(ref), ref, signal);
+  await unpackVerified(session, await store.open(ref), ref, { maxBytes, signal });
 }
 
 /** The agent's directory takes the place of the home directory. It contains HOME, the shared variables and the masked values. */
@@ -50,7 +56,7 @@ export async function storeWorkspace(
   name: string,
   signal: AbortSignal,
 ): Promise<string> {
-  const { digest } = await store.put(name, packSnapshot(workspace), { maxBytes, signal });
+  const { digest } = await store.put(name, packSnapshot(workspace), { maxBytes, signal, hashesBlocks: true });
   return `${name}@${digest}`;
 }
 
@@ -62,17 +68,17 @@ export async function loadWorkspace(
   signal: AbortSignal,
 ): Promise<void> {
   const ref = parseArchive(archive);
-  await unpackVerified(workspace, await store.open(ref.name), ref, signal);
+  await unpackVerified(workspace, await store.open(ref.name), ref, { maxBytes, signal, hashesBlocks: true });
 }
 
 async function unpackVerified(
   session: SessionFiles,
   opened: OpenedArtifact,
   ref: Pick<ArtifactRef, "name" | "digest">,
-  signal: AbortSignal,
+  options: PutOptions,
 ): Promise<void> {
   try {
-    const { bytes, result } = measure(ref.name, readAhead(opened.read()), { maxBytes, signal });
+    const { bytes, result } = measure(ref.name, readAhead(opened.read()), options);
     await unpackSnapshot(session, bytes);
     if (result().digest === ref.digest) return;
     throw new ArtifactInvalidError(`its digest is ${result().digest} instead of ${ref.digest}, so it is damaged`);

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { Readable } from "node:stream";
 import { crc32 } from "node:zlib";
 import {
@@ -53,7 +54,7 @@ export async function upload(
   const body = Readable.from({ [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) }, { highWaterMark: 1 });
   try {
     await new Upload({
-      client: guarded(deps, source, signal),
+      client: guarded(deps, signal),
       params: { Bucket: spec.bucket, Key: key, Body: body },
       partSize: spec.uploadPartSize ?? defaultPartBytes,
       queueSize: spec.uploadConcurrency ?? defaultConcurrency,
@@ -70,11 +71,7 @@ export async function upload(
  * Wraps the client for `Upload`. Its `abort()` returns before cleanup and lets requests continue, so the signal is passed to
  * the requests instead, except those that open and close an upload.
  */
-function guarded(
-  { client, checksums, partChecksums }: UploadDeps,
-  source: Measured,
-  signal: AbortSignal | undefined,
-): S3Client {
+function guarded({ client, checksums, partChecksums }: UploadDeps, signal: AbortSignal | undefined): S3Client {
   const options = signal && { abortSignal: signal };
   let takesCrc = false;
   /** CRC32 is much cheaper than MD5, so use it if the response shows that the server supports it. */
@@ -103,7 +100,7 @@ function guarded(
     // Report the original error. The sweep removes any leftovers.
     if (command instanceof AbortMultipartUploadCommand) return client.send(command).catch(() => {});
     if (!(command instanceof PutObjectCommand)) return client.send(command, options);
-    const checksum = Buffer.from(source.result().digest.slice("sha256:".length), "hex").toString("base64");
+    const checksum = hash("sha256", command.input.Body as Uint8Array, "base64");
     return checksums.use(
       () => client.send(new PutObjectCommand({ ...command.input, ChecksumSHA256: checksum }), options),
       () => client.send(command, options),
