@@ -57,8 +57,11 @@ function lookUp({ at }: Level, name: string): string | Buffer {
   return typeof raw === "string" ? at + raw : Buffer.concat([Buffer.from(at), raw]);
 }
 
+/** The setgid and sticky bits of a directory grant no privileges, and a volume's `fsGroup` depends on the setgid bit. */
+const keptMode = (kind: TreeEntry["kind"], mode: number): number => mode & (kind === "Directory" ? 0o3777 : 0o777);
+
 function entryOf(path: string, kind: TreeEntry["kind"], { mode, mtimeMs, size }: Stats): TreeEntry {
-  return { path, kind, mode: mode & 0o777, modifiedAt: mtimeMs, sizeBytes: kind === "File" ? size : 0 };
+  return { path, kind, mode: keptMode(kind, mode), modifiedAt: mtimeMs, sizeBytes: kind === "File" ? size : 0 };
 }
 
 async function* readTree(root: Root, disk: Disk, directory: string): AsyncGenerator<FoundEntry> {
@@ -183,7 +186,7 @@ class SystemTreeWriter implements TreeWriter {
 async function finish(handle: Handle, entry: TreeEntry | undefined): Promise<void> {
   try {
     if (entry === undefined) return;
-    await handle.chmod(entry.mode & 0o777);
+    await handle.chmod(keptMode(entry.kind, entry.mode));
     await handle.utimes(entry.modifiedAt / 1000, entry.modifiedAt / 1000);
   } finally {
     await handle.close();

@@ -18,7 +18,7 @@ export interface TreeEntry {
   /** The path below the directory of the tree. */
   readonly path: string;
   readonly kind: "File" | "Directory" | "Symlink";
-  /** Permission bits only. */
+  /** The permission bits, and the setgid and sticky bits of a directory. */
   readonly mode: number;
   /** Milliseconds since the epoch. */
   readonly modifiedAt: number;

@@ -21,8 +21,6 @@ export interface TarEntry {
 const blockBytes = 512;
 /** An extended header holds a path and a few numbers. */
 const maxMetaBytes = 64 * 1024;
-/** The total size of an archive's extended headers. It allows 100,000 long names, but stops a flood of headers. */
-const maxAllMetaBytes = 128 * 1024 * 1024;
 /** Archivers pad their last record with zeros (10 KiB by default). Much more padding is an archive bomb. */
 const maxPaddingBytes = 1024 * 1024;
 const meta: ReadonlySet<string> = new Set([
@@ -34,7 +32,12 @@ const meta: ReadonlySet<string> = new Set([
 const files: ReadonlySet<string> = new Set(["File", "OldFile", "ContiguousFile"]);
 
 export type Visit = (entry: TarEntry, content: AsyncIterable<Uint8Array>) => Promise<void>;
-type OnComment = (comment: string) => void;
+
+interface ReadOptions {
+  /** The total size of the extended headers. The default allows 100,000 long names, but stops a flood of headers. */
+  readonly maxAllMetaBytes?: number;
+  onComment?(comment: string): void;
+}
 
 /** Like {@link readTar}, for an archive that is compressed with gzip. */
 export function readTarGz(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promise<void> {
@@ -49,10 +52,14 @@ export function readTarGz(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promi
  *
  * @throws ArtifactInvalidError for damage, truncation, or data after the end.
  */
-export async function readTar(bytes: AsyncIterable<Uint8Array>, visit: Visit, onComment?: OnComment): Promise<void> {
+export async function readTar(
+  bytes: AsyncIterable<Uint8Array>,
+  visit: Visit,
+  options: ReadOptions = {},
+): Promise<void> {
   const reader = new BlockReader(bytes);
   try {
-    await readEntries(reader, visit, onComment);
+    await readEntries(reader, visit, options);
     await readPadding(reader);
   } catch (error) {
     throw isZlibError(error)
@@ -63,7 +70,8 @@ export async function readTar(bytes: AsyncIterable<Uint8Array>, visit: Visit, on
   }
 }
 
-async function readEntries(reader: BlockReader, visit: Visit, onComment?: OnComment): Promise<void> {
+async function readEntries(reader: BlockReader, visit: Visit, options: ReadOptions): Promise<void> {
+  const { onComment, maxAllMetaBytes = 128 * 1024 * 1024 } = options;
   let extended: Pax | undefined;
   let metaBytes = 0;
   for (;;) {
@@ -137,8 +145,15 @@ async function readLongName(reader: BlockReader, sizeBytes: number): Promise<str
 }
 
 async function readExtended(reader: BlockReader, sizeBytes: number, extended: Pax | undefined): Promise<Pax> {
-  const text = (await readMeta(reader, sizeBytes)).toString();
-  return readable(() => Pax.parse(text, extended));
+  const records = await readMeta(reader, sizeBytes);
+  const parsed = readable(() => Pax.parse(records.toString(), extended));
+  // The decoder drops a name that contains a line break. Each record starts with its length.
+  for (let at = 0, length = 1; length > 0 && at < records.length; at += length) {
+    length = Number.parseInt(records.toString("latin1", at, at + 6), 10);
+    const [, key, value] = /^\d+ (\w+)=([^\0]*)\n$/.exec(records.toString("utf8", at, at + length)) ?? [];
+    if (value !== undefined && (key === "path" || key === "linkpath")) parsed[key] = value;
+  }
+  return parsed;
 }
 
 /** The decoder throws plain errors for values that it cannot read, such as a number beyond 2^53. */

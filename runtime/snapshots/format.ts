@@ -12,6 +12,9 @@ import { ArtifactInvalidError } from "#stores/port.ts";
 /** The limits apply when a snapshot is saved and when it is restored. */
 export const snapshotLimits: TreeLimits = { bytes: 10 * 1024 ** 3, entries: 1_000_000, depth: 100 };
 
+/** The total size of the tar headers. An entry needs 512 bytes, or usually 1,536 if it is a link or has a long name. */
+export const maxHeaderBytes = ({ entries }: TreeLimits): number => 1536 * entries;
+
 /** A workspace has no artifacts and no outputs. */
 export type SavedLayout = Pick<RunLayout, "workingDirectory" | "home" | "userWorkspace"> &
   Partial<Pick<RunLayout, "artifacts" | "outputs">>;
@@ -60,5 +63,5 @@ export function limitCounter(limits: TreeLimits): (path: string, sizeBytes: numb
   };
 }
 
-const tooMuch = (limit: string) =>
+export const tooMuch = (limit: string): Error =>
   new ArtifactInvalidError(`a snapshot can contain at most ${limit}; remove the files that you do not need`);

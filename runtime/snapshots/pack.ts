@@ -2,16 +2,19 @@ import { Pax } from "tar";
 import { readOutputsFile } from "#files/runs.ts";
 import { blockBytes, tarHeader } from "#files/tar-header.ts";
 import type { FoundEntry } from "#files/trees.ts";
+import { showBytes } from "#runtime/artifacts/limits.ts";
 import { outputReadBytes } from "#runtime/outputs/parse.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import {
   limitCounter,
   linkPrefix,
+  maxHeaderBytes,
   outputsName,
   rebase,
   type SessionFiles,
   savedDirectories,
   snapshotLimits,
+  tooMuch,
 } from "./format.ts";
 import { originOf } from "./relocate.ts";
 
@@ -23,6 +26,7 @@ export async function* packSnapshot(session: SessionFiles, limits = snapshotLimi
   const count = limitCounter(limits);
   let chunk = Buffer.allocUnsafe(chunkBytes);
   let used = new Pax({ comment: originOf(session) }, true).encode().copy(chunk);
+  let headerBytes = used;
   const take = () => {
     const full = chunk.subarray(0, used);
     [chunk, used] = [Buffer.allocUnsafe(chunkBytes), 0];
@@ -33,6 +37,8 @@ export async function* packSnapshot(session: SessionFiles, limits = snapshotLimi
     count(path, size);
     const type = kind === "Symlink" ? "SymbolicLink" : kind;
     const head = tarHeader({ path, type, mode, size, modifiedAt, linkpath: target && portable(target, session) });
+    headerBytes += head.length;
+    if (headerBytes > maxHeaderBytes(limits)) throw tooMuch(`${showBytes(maxHeaderBytes(limits))} of file names`);
     if (used + head.length > chunkBytes) yield take();
     used += head.copy(chunk, used);
     for (let position = 0; position < size; ) {

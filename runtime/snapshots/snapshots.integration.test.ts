@@ -56,6 +56,7 @@ describe.each([
       head -c 3000000 /dev/urandom > large; : > zero; echo run > script; echo a > readonly/file; echo a > "$(printf 'new\\nline')"
       echo a > $'latin\\xe9'; echo a > grüße; echo a > 123; ln script hard; echo home > ~/.cache/file; echo a=1 > $OUT
       ln -s script relative; ln -s /usr/bin/env system; ln -s $'latin\\xe9' odd; ln -s nowhere dangling
+      echo a > $'zwölf\\nlines'; ln -s $'new\\nline' broken; chmod 2775 deep; chmod 1777 empty
       chmod 750 script; chmod 400 large; chmod 555 readonly; touch -d 2020-01-02 script readonly`);
     second.sh("echo old > left-over");
     await unpackSnapshot(second, packSnapshot(first));
@@ -63,6 +64,15 @@ describe.each([
       find . -type f -print0 | sort -z | xargs -0 cksum; cat ~/.cache/file $OUT`;
     expect(second.sh(listing)).toBe(first.sh(listing));
   });
+});
+
+test("long names that could not be restored are rejected by the save", async () => {
+  const { first, second } = await arrange();
+  first.sh("ln -s $(printf 'x%.0s' {1..4000}) long");
+  const limits = { ...snapshotLimits, entries: 6 };
+  await unpackSnapshot(second, packSnapshot(first, limits), limits);
+  first.sh("ln -sf $(printf 'x%.0s' {1..4000}) ~/long");
+  await expect(readAll(packSnapshot(first, limits))).rejects.toThrow("of file names");
 });
 
 test("links are saved as links, and pipes and setuid bits are dropped", async () => {

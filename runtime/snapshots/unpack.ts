@@ -8,6 +8,7 @@ import { only } from "#stores/streams.ts";
 import {
   limitCounter,
   linkPrefix,
+  maxHeaderBytes,
   outputsName,
   rebase,
   type SavedLayout,
@@ -63,9 +64,12 @@ export async function unpackSnapshot(
     }
   };
   try {
-    await readTar(bytes, restore, (origin) => {
-      hasOrigin = true;
-      relocate = relocator(origin, { files, trees, layout });
+    await readTar(bytes, restore, {
+      maxAllMetaBytes: maxHeaderBytes(limits),
+      onComment(origin) {
+        hasOrigin = true;
+        relocate = relocator(origin, { files, trees, layout });
+      },
     });
   } finally {
     await current?.writer.close();
