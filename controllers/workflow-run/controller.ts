@@ -7,6 +7,7 @@ import { batches, persistentWorkspaces, runs, workflowRuns } from "#api/resource
 import { hasEnded } from "#api/workflow-phases.ts";
 import { protect } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { isDraining } from "#controllers/pods.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { gatesWait, recordEvent, workflowEnd } from "#controllers/status-events.ts";
 import { type Controller, createController } from "#kube/controller.ts";
@@ -94,13 +95,19 @@ export function createWorkflowRunController(
   informers.runs.onChange((old, next) => wakeOwner(next ?? old, isRoutine(old, next)));
   informers.batches.onChange((old, next) => wakeOwner(next ?? old));
   informers.workspaces.onChange((old, next) => wakeOwner(next ?? old));
+  informers.pods.onChange((old, next) => {
+    if (next === undefined || !isDraining(next) || (old !== undefined && isDraining(old))) return;
+    for (const workspace of informers.workspaces.byIndex("pod", keyOf(next)).filter(lacksTtl)) wakeOwner(workspace);
+  });
   informers.workflowActions.onChange((_, next) => {
     if (next === undefined || (next.status?.phase ?? "Pending") !== "Pending") return;
     controller.enqueue(`${next.metadata.namespace}/${next.spec.workflowRef.name}`);
   });
   informers.runtimes.onChange((old, next) => {
-    if (next === undefined || (old && (old.status?.readyReplicas ?? 0) >= (next.status?.readyReplicas ?? 0))) return;
-    // Any run in the namespace may be waiting for a new Runtime, or holding back jobs that a new Pod can run.
+    if (next === undefined) return;
+    const hasGrown = (old?.status?.readyReplicas ?? 0) < (next.status?.readyReplicas ?? 0);
+    if (old !== undefined && !hasGrown && old.spec.saveWorkspaces === next.spec.saveWorkspaces) return;
+    // Any run in the namespace may be waiting for a new Runtime, holding back jobs that a new Pod can run, or able to release a Pod now.
     for (const run of informers.workflowRuns.values()) {
       if (run.metadata.namespace === next.metadata.namespace && !hasEnded(run.status?.phase)) {
         controller.enqueue(keyOf(run));
@@ -265,6 +272,10 @@ export function createWorkflowRunController(
       ...(isRetried && { earlierWork: earlierWorkOf(run) }),
       relatives: () => family.relativesOf(run),
       runtimeOf: (name) => informers.runtimes.get(`${run.metadata.namespace}/${name}`),
+      isPodDraining(name) {
+        const pod = informers.pods.get(`${run.metadata.namespace}/${name}`);
+        return pod !== undefined && isDraining(pod);
+      },
       hasContainers: settings.hasContainers,
       refused: state.refused,
       firstSeenTimes: state.firstSeenTimes,

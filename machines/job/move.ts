@@ -13,7 +13,11 @@ import type { JobFields } from "./status.ts";
 export const releaseAfterMs = 600_000;
 
 type Image = { readonly image?: string | undefined; readonly now: number };
-type Saved = Image & { readonly archive: string; readonly reason: WorkspaceSave["reason"] };
+type Saved = Image & {
+  readonly archive: string;
+  readonly reason: WorkspaceSave["reason"];
+  readonly isStatusFull?: boolean;
+};
 type Problem = { readonly message?: string | undefined };
 type GateWait = { readonly waitedMs: number };
 
@@ -36,8 +40,10 @@ export const moveGuards = {
 
 function leavePod(
   { cannotMove: _, moves = [], ...fields }: JobFields,
-  { archive, reason, image, now }: Saved,
+  { archive, reason, image, isStatusFull, now }: Saved,
 ): JobFields {
+  // The job needs its archive to continue, but its list of moves is only informational.
+  if (isStatusFull) return { ...fields, savedFiles: archive };
   const move = { reason, saveTime: timestamp(now), ...(image && { previousImage: image }) };
   return { ...fields, savedFiles: archive, moves: [...moves, move].slice(-maxJobMoves) };
 }

@@ -10,6 +10,7 @@ import { pendingRestore, pendingSave } from "#api/workspace-save.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { sweepSavedWorkspaces } from "#runtime/agent/storage/archive-sweep.ts";
 import { only } from "#stores/streams.ts";
+import { oversizedJobs } from "#test/support/large-workflows.ts";
 import { calmWorld } from "./calm-world.ts";
 import { historyRules } from "./rules/history.ts";
 import { restoreRules } from "./rules/restores.ts";
@@ -54,10 +55,13 @@ async function cluster(spec: Partial<RuntimeSpec> = {}) {
       });
       await until(() => started.length > 0);
     },
-    act: (action: string) =>
+    act: (action: string, more: object = {}) =>
       user
         .of(workflowActions)
-        .create({ metadata: { generateName: "a-", namespace }, spec: { workflowRef: { name: "ci" }, action } }),
+        .create({
+          metadata: { generateName: "a-", namespace },
+          spec: { workflowRef: { name: "ci" }, action, ...more },
+        }),
     change: (change: object) => user.of(runtimes).patch({ name: "bash", namespace }, { spec: change }),
     deletePods: (options = {}) =>
       Promise.all(calm.pods().map(({ metadata }) => user.of(pods).delete(metadata, options))),
@@ -102,6 +106,68 @@ test("a job moves when the rollout has waited long enough, and reports the chang
   await calm.expectToContinue();
   expect(calm.job()?.moves).toMatchObject([{ reason: "PodDeletion", previousImage: "bash:5" }]);
 });
+
+test("a queued job does not hold an old Pod, and starts on a new Pod", async () => {
+  using calm = await cluster({ saveWorkspaces: false });
+  await calm.start([{ name: "write", run: "sim fails-until 9" }], { retry: { attempts: 2, backoff: "50s" } });
+  await calm.until(() => calm.job()?.phase === "Queued");
+  await calm.elapse(2000);
+  const old = calm.pods()[0]?.metadata.name;
+  await calm.change(newImage);
+  await calm.elapse(20_000);
+  const names = calm.pods().map(({ metadata }) => metadata.name);
+  expect([calm.job()?.phase, names.includes(old ?? "")]).toEqual(["Queued", false]);
+  await calm.ended();
+  expect(new Set(calm.world.objects(runs).map(({ status }) => status?.assignedPod))).toEqual(new Set([old, ...names]));
+});
+
+test("a job that is already at its gate releases its Pod when saving is turned on", async () => {
+  using calm = await cluster({ saveWorkspaces: false });
+  await calm.start([write, gate, read]);
+  await calm.elapse(minute);
+  await calm.change({ saveWorkspaces: true });
+  await calm.elapse(10 * minute);
+  expect(calm.job()?.moves).toMatchObject([{ reason: "Requested" }]);
+});
+
+test.each(["small", "large"])(
+  "a job of a %s run moves, continues from its failed step, and moves again",
+  async (size) => {
+    using calm = await cluster();
+    const { world } = calm;
+    const metadata = { name: "ci", namespace };
+    const check = { name: "verify", run: "sim lasts 2000\nsim exits ${{ run.attempt == 1 && 1 || 0 }}" };
+    const build = { "runs-on": "bash", steps: [write, gate, check, { name: "read", run: read.run }] };
+    const wide = oversizedJobs("sim output n 1", "sim lasts").build;
+    const jobs = { build, ...(size === "large" && wide && { wide }) };
+    const status = () => world.object(workflowRuns, "ci")?.status;
+    await world.user.of(workflowRuns).create({ metadata, spec: { jobs } });
+    await calm.until(() => calm.job()?.phase === "Suspended" && status()?.jobs?.wide?.phase !== "Running", 1000);
+    await calm.deletePods();
+    await calm.until(
+      () => !world.objects(persistentWorkspaces).some((one) => one.metadata.labels?.[labels.job] === "build"),
+    );
+    await calm.sweep();
+    await calm.act("Resume");
+    await calm.until(() => status()?.phase === "Failed");
+    await calm.act("Retry", { retry: { fromFailedStep: true } });
+    await calm.until(() => calm.started.at(-2) === "verify");
+    await calm.deletePods();
+    await calm.until(() => status()?.phase === "Succeeded");
+    expect(status()?.jobDetails !== undefined).toBe(size === "large");
+    expect(calm.started.filter((name) => build.steps.some((step) => step.name === name))).toEqual([
+      "write",
+      "verify",
+      "verify",
+      "read",
+    ]);
+    expect((await world.user.of(workflowRuns).get(metadata)).status?.jobs?.build).toMatchObject({
+      attempt: 2,
+      moves: [{ reason: "PodDeletion" }],
+      steps: [{}, {}, {}, { outputs: { color: "green" } }],
+    });
+  },
+);
 
 test("saveWorkspaces adds no API write to a job that does not move", async () => {
   async function writes(saveWorkspaces: boolean): Promise<string[]> {

@@ -5,7 +5,7 @@ import { labels } from "#api/labels.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { isActive } from "#machines/work/derive.ts";
-import { archiveToMove } from "../job/workspace.ts";
+import { archiveToMove, workspaceNameOf } from "../job/workspace.ts";
 import { allOwned, type ObservedState } from "../run/context.ts";
 
 /** The actions that a stored status implies for objects that no longer belong to a step or job. */
@@ -14,7 +14,7 @@ export interface FollowUps {
    * Child Runs that are no longer needed, because they were replaced or their step was abandoned. They are asked to terminate.
    */
   readonly abandoned: readonly Run[];
-  /** The workspaces of finished job attempts. They get their TTL now, and not earlier. */
+  /** The workspaces of finished job attempts, and replaced workspaces that hold a Pod. They get their TTL now, and not earlier. */
   readonly unneeded: readonly PersistentWorkspace[];
   /** The workspaces in which a Retry continues a job. They lose their TTL, and get the number of the new attempt. */
   readonly reclaimed: readonly { readonly workspace: PersistentWorkspace; readonly attempt: number }[];
@@ -48,6 +48,12 @@ export function followUps(observed: ObservedState, status: WorkflowRunStatus): F
     const { [labels.job]: id = "", [labels.attempt]: attempt = 1 } = workspace.metadata.labels ?? {};
     const job = status.jobs?.[id];
     const hasFinished = job ? hasEnded(job.phase) || Number(attempt) < (job.attempt ?? 1) : hasEnded(status.phase);
+    const isReplaced =
+      job?.collision !== undefined &&
+      workspace.status?.phase === "Bound" &&
+      Array.from({ length: job.collision }, (_, collision) =>
+        workspaceNameOf(observed.run, id, { ...job, collision }),
+      ).includes(workspace.metadata.name);
     if (
       job?.opened?.workspace === workspace.metadata.name &&
       job.opened.attempt === job.attempt &&
@@ -55,7 +61,7 @@ export function followUps(observed: ObservedState, status: WorkflowRunStatus): F
     ) {
       if (hasFinished || workspace.spec.ttlSecondsAfterUnused !== undefined)
         reclaimed.push({ workspace, attempt: job.attempt });
-    } else if (hasFinished && lacksTtl(workspace)) unneeded.push(workspace);
+    } else if ((hasFinished || isReplaced) && lacksTtl(workspace)) unneeded.push(workspace);
   }
   const jobOf = ({ metadata }: PersistentWorkspace) => status.jobs?.[metadata.labels?.[labels.job] ?? ""];
   const live = allOwned(observed.workspaces).filter(lacksTtl);

@@ -4,8 +4,9 @@ import { releaseAfterMs } from "#machines/job/move.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import { parseTime } from "#util/time.ts";
 import { ifOwned } from "../run/context.ts";
+import { bytesOf, moveBytes } from "../status/budget.ts";
 import { currentRunName } from "./backlog.ts";
-import type { JobContext } from "./context.ts";
+import { budgetOf, type JobContext } from "./context.ts";
 import { archiveToMove, whyFilesLost, workspaceOf } from "./workspace.ts";
 
 /** The observers for moving a job to another Pod. */
@@ -17,7 +18,8 @@ export const moveObservers: Observers<typeof jobMachine, JobContext> = {
     const archive = archiveToMove(workspace);
     if (archive === undefined || archive === job.savedFiles) return undefined;
     const { reason = "PodDeletion", image } = workspace.status?.save ?? {};
-    return { archive, reason, image, now: context.now };
+    const isStatusFull = !budgetOf(context).fits(moveBytes + bytesOf(image));
+    return { archive, reason, image, ...(isStatusFull && { isStatusFull }), now: context.now };
   },
   RESTORE_DUE(context, job) {
     if (job.savedFiles === undefined || currentRunName(job) === undefined) return undefined;
@@ -34,7 +36,8 @@ export const moveObservers: Observers<typeof jobMachine, JobContext> = {
   },
   SAVE_PROBLEM(context, job) {
     const message = ifOwned(workspaceOf(context, job))?.status?.save?.error;
-    return message === job.cannotMove ? undefined : { message };
+    if (message === job.cannotMove) return undefined;
+    return message === undefined || budgetOf(context).fits(bytesOf({ cannotMove: message })) ? { message } : undefined;
   },
   GATE_WAITING(context, job) {
     const workspace = ifOwned(workspaceOf(context, job));

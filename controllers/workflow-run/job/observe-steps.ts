@@ -27,6 +27,7 @@ import {
   runtimeNameOf,
   startFailure,
   whyFilesLost,
+  whyLeftEarly,
   whyReplaced,
   workspaceNameOf,
   workspaceOf,
@@ -73,7 +74,7 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
   },
   EMPTY_WORKSPACE_LOST(context, job) {
     const found = unusedWorkspace(context, job)?.found;
-    const message = found && whyReplaced(context, found);
+    const message = found && (whyReplaced(context, found) ?? whyLeftEarly(context, job));
     return message === undefined ? undefined : { message, now: context.now };
   },
   WORKSPACE_MISSING(context, job) {

@@ -6,6 +6,7 @@ import { isDedicated } from "#api/workspace-pod.ts";
 import { pendingSave, savedArchive } from "#api/workspace-save.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import { serviceCrash } from "#machines/persistent-workspace/status.ts";
+import { hasNamesLeft } from "#machines/step/status.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
 import { type Evaluated, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { chainOf, type JobContainer } from "#workflows/plan.ts";
@@ -117,6 +118,17 @@ export function whyReplaced(context: JobContext, found: Found<PersistentWorkspac
   const runtimes = isDedicated(found.object) ? [] : [found.object.spec.runtime, writtenContainer(context)?.runtime];
   const lacksIsolation = runtimes.some((runtime) => runtime !== undefined && isIsolatedOn(context, runtime));
   return lacksIsolation ? "the job's Runtime requires a dedicated Pod" : whyUnavailable(found);
+}
+
+/**
+ * Returns why a queued job gives up its empty workspace. A running job keeps it, because its first step may be starting. A user may
+ * have changed the files of a workspace that a Retry has kept.
+ */
+export function whyLeftEarly(context: JobContext, job: JobFields): string | undefined {
+  const workspace = job.startTime === undefined && hasNamesLeft(job) ? ifOwned(workspaceOf(context, job)) : undefined;
+  if (workspace?.status?.phase !== "Bound" || isDedicated(workspace)) return undefined;
+  if (workspace.metadata.name === job.opened?.workspace) return undefined;
+  return context.isPodDraining?.(workspace.status.boundPod ?? "") ? "the job's Pod accepts no new work" : undefined;
 }
 
 /** Returns why the dedicated Pod of a workspace could not start. A new workspace would fail in the same way. */

@@ -85,6 +85,8 @@ export interface ObservedState {
   /** Present if the run may begin another attempt in this reconcile. */
   readonly earlierWork?: EarlierWork;
   runtimeOf(name: string): Runtime | undefined;
+  /** Whether the Pod accepts no new work, because it is going to be removed. */
+  isPodDraining?(name: string): boolean;
   /** Whether the cluster can run container images, which a local cluster cannot. */
   readonly hasContainers?: boolean | undefined;
   /** The API server's responses for rejected children, by name. */

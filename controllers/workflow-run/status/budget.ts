@@ -19,6 +19,9 @@ export const shortMessage = 128;
 /** The size of a job or matrix instance in the status, without its steps. */
 export const jobBytes = 256;
 
+/** The size of a job's move and of the ID of its archive, without the image. */
+export const moveBytes = 320;
+
 /** The failure for outputs that no longer fit into the status. */
 export const outputsTooLarge = {
   reason: "OutputsTooLarge",
