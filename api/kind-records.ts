@@ -221,6 +221,7 @@ const persistentWorkspace = defineKind({
     text("Runtime", ".spec.runtime", "Runtime whose Pod holds the workspace."),
     text("Pod", ".status.boundPod", "Pod that holds the directory."),
     text("In use", condition("InUse"), "Whether unfinished Runs refer to the workspace."),
+    text("Saved", condition("Saved"), "Whether the files are in the artifact store, so that you can restore them."),
     age,
   ],
   selectable: [".spec.runtime", ".status.phase", ".status.boundPod"],

@@ -158,12 +158,18 @@ const workspace = {
     "The Runtime has no ready Pod to bind the workspace to.",
     "Check the Runtime's Pods and conditions.",
   ],
-  BoundPodDeleted: ["The bound Pod no longer exists.", "Create a new workspace."],
+  BoundPodDeleted: [
+    "The bound Pod no longer exists.",
+    "If the workspace is saved, restore it with krt workspace restore. Otherwise, create a new workspace.",
+  ],
   BoundPodReplaced: [
     "The bound Pod was replaced by another Pod with the same name, or an isolated Run took it first.",
-    "Create a new workspace.",
+    "If the workspace is saved, restore it with krt workspace restore. Otherwise, create a new workspace.",
   ],
-  BoundPodDeleting: ["The bound Pod is being deleted.", "Create a new workspace."],
+  BoundPodDeleting: [
+    "The bound Pod is being deleted.",
+    "If the workspace is saved, restore it with krt workspace restore. Otherwise, create a new workspace.",
+  ],
   PodStartFailed: [
     "The dedicated Pod of a job could not start, for example because an image is not allowed or a service exited.",
     "See the status message. Check the job's container and services, and the Runtime's isolatedPods.allowedImages.",
