@@ -22,6 +22,7 @@ interface SimOptions {
   readonly without?: ReadonlySet<FaultKind>;
   readonly deeds?: number;
   readonly autoscaling?: boolean;
+  readonly saving?: boolean;
   readonly functions?: boolean;
   readonly batches?: boolean;
   readonly archive?: boolean;
@@ -43,6 +44,7 @@ const options = new Command("npm run sim --")
   .option("--resume <file>", "record passing seeds in this file, and skip the seeds that it lists")
   .option("--without <faults>", `fault kinds to disable: ${faultKinds.join(", ")}`, namesOf(faultKinds))
   .option("--deeds <n>", "maximum number of simulated user operations", wholeNumber())
+  .option("--saving", "save workspaces, and delete Pods so that jobs move")
   .option("--autoscaling", "enable autoscaling on the Runtimes")
   .option("--functions", "simulate users of Functions instead of tasks and workflows")
   .option("--archive", "archive finished WorkflowRuns, and retry them from the archive")
@@ -64,7 +66,7 @@ if (options.workflows !== undefined || options.workflowFile !== undefined) {
 }
 
 const { without = new Set(), deeds = Number.POSITIVE_INFINITY, seconds, workers } = options;
-const { autoscaling = false, functions = false, batches = false, archive = false } = options;
+const { autoscaling = false, saving = false, functions = false, batches = false, archive = false } = options;
 const from = options.seed ?? options.from;
 const count = options.seed === undefined ? options.seeds : 1;
 const ledger = new Ledger(options.resume);
@@ -100,7 +102,7 @@ async function take(outcome: SeedResult): Promise<void> {
   else {
     failures.push(outcome);
     const explains = !options.trace && failures.length <= maxExplained;
-    const again = { seed, without, deeds, seconds, autoscaling, functions, batches, archive };
+    const again = { seed, without, deeds, seconds, autoscaling, saving, functions, batches, archive };
     console.log(explains ? await explainFailure(await simulate(again), again) : violationsOf(outcome));
   }
   const now = performance.now();
@@ -112,14 +114,14 @@ async function take(outcome: SeedResult): Promise<void> {
 if (options.trace) {
   // People read traces, so the worlds run sequentially.
   for (const seed of seeds) {
-    const result = await simulate({ seed, without, deeds, seconds, autoscaling, functions, batches, archive });
+    const result = await simulate({ seed, without, deeds, seconds, autoscaling, saving, functions, batches, archive });
     console.log(result.trace.lines.join("\n"));
     await take(outcomeOf(result));
   }
 } else
   await runWorlds(
     seeds,
-    { without, deeds, seconds, autoscaling, functions, batches, archive },
+    { without, deeds, seconds, autoscaling, saving, functions, batches, archive },
     Math.min(workers, seeds.length),
     take,
   );

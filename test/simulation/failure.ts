@@ -20,6 +20,7 @@ export async function explainFailure(failed: SimulationResult, options: Simulati
     without.length === 0 ? "" : `--without ${without.join(",")}`,
     short.deeds === undefined || short.deeds === Number.POSITIVE_INFINITY ? "" : `--deeds ${short.deeds}`,
     short.seconds === undefined ? "" : `--seconds ${short.seconds}`,
+    short.saving ? "--saving" : "",
     short.autoscaling ? "--autoscaling" : "",
     short.functions ? "--functions" : "",
     short.batches ? "--batches" : "",

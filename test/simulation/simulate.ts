@@ -25,6 +25,7 @@ import { unsettled } from "./rules/convergence.ts";
 import { functionRules, unsettledFunctions } from "./rules/functions.ts";
 import { historyRules } from "./rules/history.ts";
 import { phaseRules } from "./rules/phases.ts";
+import { restoreRules } from "./rules/restores.ts";
 import type { Rule } from "./rules/rule.ts";
 import { ScheduleRules } from "./rules/schedules.ts";
 import { shutdownRules } from "./rules/shutdown.ts";
@@ -37,6 +38,8 @@ import { useArchive } from "./workloads/archive.ts";
 import { BatchWorkload } from "./workloads/batches.ts";
 import { FunctionWorkload } from "./workloads/functions.ts";
 import { Operations } from "./workloads/operations.ts";
+import { useSaving } from "./workloads/pools.ts";
+import { useRunbooks } from "./workloads/runbooks.ts";
 import { useSchedules } from "./workloads/schedules.ts";
 import { Workload } from "./workloads/workload.ts";
 import { namespace, type Violation, World } from "./world.ts";
@@ -53,6 +56,8 @@ export interface SimulationOptions {
   readonly defect?: Defect;
   /** Whether the Runtimes start with autoscaling. */
   readonly autoscaling?: boolean;
+  /** Whether the Runtimes that have a store save their workspaces, so that jobs move. */
+  readonly saving?: boolean;
   /** Whether the users work with Functions instead of tasks and workflows. */
   readonly functions?: boolean;
   /** Whether the users work with Batches instead. */
@@ -110,6 +115,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
       : []),
     options.functions ? functionRules(world, world.report) : batchRules(world.report),
     workspaceRules(world, world.report),
+    restoreRules(world, world.report),
     artifactRules(world, world.report),
     workflowRules(world, world.report),
     actionRules(world, world.report),
@@ -143,6 +149,8 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   operations.begin();
   // No deliberate bug concerns schedules, which make a world several minutes longer.
   if (hasPlainRuns && options.defect === undefined) await useSchedules(world, "large");
+  if (hasPlainRuns && options.defect === undefined) useRunbooks(world, "large");
+  if (options.saving) await useSaving(world);
   if (archive) useArchive(world, archive);
   await runUntil(world, (options.seconds ?? defaultSeconds) * 1000);
   if (world.violations.length === 0) {
@@ -233,13 +241,15 @@ async function settle(world: World, findProblems: () => Promise<string[]>): Prom
 
 /** Counts observed states, so that a test can check that the worlds are eventful enough. */
 function counter(seen: Map<string, number>): Rule {
+  const count = (key: string) => seen.set(key, (seen.get(key) ?? 0) + 1);
+  const isRestored = (status: unknown) => Object.hasOwn(status ?? {}, "restoreTime");
   return {
     change({ object, previous }) {
+      if (isRestored(object.status) && !isRestored(previous?.status)) count(`${object.kind} restored`);
       const { phase, reason } = (object.status ?? {}) as { phase?: string; reason?: string };
       const before = (previous?.status ?? {}) as { phase?: string; reason?: string };
       if (phase === undefined || (phase === before.phase && reason === before.reason)) return;
-      const key = [object.kind, phase, reason].filter((part) => part !== undefined).join(" ");
-      seen.set(key, (seen.get(key) ?? 0) + 1);
+      count([object.kind, phase, reason].filter((part) => part !== undefined).join(" "));
     },
   };
 }

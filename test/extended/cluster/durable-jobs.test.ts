@@ -15,6 +15,7 @@ import { pendingRestore, pendingSave } from "#api/workspace-save.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { inPod } from "#test/cluster/inside.ts";
+import { KrtUser } from "#test/cluster/krt.ts";
 import { drainNode, killContainer, nodeNames } from "#test/cluster/nodes.ts";
 import { bashRun, clientAs, finished, podsOf } from "#test/cluster/platform.ts";
 import { script } from "#test/cluster/setup.ts";
@@ -133,8 +134,7 @@ async function startJobs(round: string): Promise<() => Promise<JobStatus[]>> {
   };
 }
 
-/** Directories inherit the setgid bit from the volume, and a restore does not keep that bit. */
-const digestOfFiles = "tar --sort=name --mode=g-s -c data | sha256sum";
+const digestOfFiles = "tar --sort=name -c data | sha256sum";
 const createFiles = (megabytes: number) =>
   `mkdir -p data/empty; head -c ${megabytes}M /dev/urandom | split -b 20k -a 4 - data/; chmod 751 data/aaaa`;
 
@@ -229,6 +229,36 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 2 * tim
     const { status } = await until(client, persistentWorkspaces, key, (one) => one.status?.save?.archive !== undefined);
     const spec = { runtime, restoreFrom: { name: "private", archive: status?.save?.archive ?? "" } };
     await expect(asAnn.create({ metadata: { namespace, name: "copy" }, spec })).rejects.toThrow("may not use");
+  });
+
+  test("a user with the use permission fixes the files of a failed job, which continues from its failed step", async () => {
+    await startJob("runbook", [step("prepare", "echo rebooted >> log"), step("check", "cmp log fixed")]);
+    expect(await jobWhen("runbook", () => false)).toMatchObject({ phase: "Failed" });
+    const resources = ["runs", "workflowruns", "persistentworkspaces", "runtimes"].map(
+      (name) => `${name}.kruntimes.io`,
+    );
+    await kubectl([
+      "create",
+      "role",
+      "run",
+      "-n",
+      namespace,
+      "--verb=get,list,watch,create",
+      `--resource=${resources}`,
+    ]);
+    await kubectl(["create", "rolebinding", "run", "-n", namespace, "--role=run", `--serviceaccount=${namespace}:bob`]);
+    await kubectl(["create", "serviceaccount", "bob", "-n", namespace]);
+    const token = (await shell.run(`kubectl create token bob -n ${namespace}`)).trim();
+    await using bob = await KrtUser.make(() => ({ token }));
+    await expect
+      .poll(async () => (await bob.run(["workflow", "exec", "runbook", "-n", namespace, "--", "rm", "log"])).stderr, {
+        timeout: 60_000,
+      })
+      .toContain("you do not have permission to use workspace");
+
+    expect(await krt("workflow exec runbook -- sh -c 'tee fixed < log'")).toContain("rebooted");
+    await krt("workflow retry runbook --from-failed-step");
+    expect(await jobWhen("runbook", () => false)).toMatchObject({ phase: "Succeeded", attempt: 2 });
   });
 
   test.each([

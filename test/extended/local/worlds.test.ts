@@ -1,4 +1,18 @@
 /** More worlds than `npm test` has time for. */
+import { expect, test } from "vitest";
+import { explainFailure } from "../../simulation/failure.ts";
+import { simulate } from "../../simulation/simulate.ts";
 import { testWorlds } from "../../simulation/worlds.ts";
 
 testWorlds(1, 20, { isWhole: true });
+
+test("worlds in which jobs move satisfy all rules", { timeout: 600_000 }, async () => {
+  const seen: string[] = [];
+  for (const seed of [1, 2, 3]) {
+    const options = { seed, saving: true };
+    const result = await simulate(options);
+    if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
+    seen.push(...result.seen.keys());
+  }
+  expect(seen).toContain("PersistentWorkspace restored");
+});

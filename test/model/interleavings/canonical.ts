@@ -43,27 +43,35 @@ function isOfPastAttempt({ status }: WorkflowRun, { metadata }: Stored): boolean
   return job !== undefined && (hasRun(job) || Number(metadata.labels?.[labels.attempt]) < (job.attempt ?? 1));
 }
 
-function fingerprint(object: Stored): string {
+function fingerprint(object: Stored, reusesJobs: boolean): string {
   const { kind, metadata, spec, status } = object;
   if (kind === "WorkflowAction") return serialize(spec);
-  if (kind === "PersistentWorkspace") return serialize([metadata.name, metadata.annotations, spec, status]);
+  if (kind === "PersistentWorkspace")
+    return serialize([metadata.name, metadata.labels?.[labels.attempt], metadata.annotations, spec, status]);
   if (kind === "Run") {
     const { termination, workspace } = (object as Run).spec;
     // A request to terminate makes no difference to a Run that has ended.
     return serialize([metadata.name, status, isFinished(object as Run) ? undefined : [termination, workspace]]);
   }
-  const jobs = Object.entries((object as WorkflowRun).status?.jobs ?? {}).map(([id, job]) => [id, essenceOf(job)]);
+  const jobs = Object.entries((object as WorkflowRun).status?.jobs ?? {}).map(([id, job]) => [
+    id,
+    reusesJobs ? job : essenceOf(job),
+  ]);
   return serialize({ ...status, appliedActions: undefined, jobs: Object.fromEntries(jobs) });
 }
 
 const isFinished = ({ status }: Run): boolean => isTerminal(status?.phase);
 
-/** Returns a function that maps equivalent contents of the API server to the same value. */
-export function createCanonicalizer(): (objects: Objects) => Canonical {
+/**
+ * Returns a function that maps equivalent contents of the API server to the same value.
+ *
+ * @param reusesJobs whether a Retry can keep the steps and the workspace of a finished job
+ */
+export function createCanonicalizer(reusesJobs = false): (objects: Objects) => Canonical {
   const ids = new Map<string, number>();
   const byKey = new Map<string, Canonical>();
   const idOf = memoize((object: Stored) => {
-    const text = fingerprint(object);
+    const text = fingerprint(object, reusesJobs);
     if (!ids.has(text)) ids.set(text, ids.size);
     return ids.get(text);
   });
@@ -71,7 +79,7 @@ export function createCanonicalizer(): (objects: Objects) => Canonical {
   return (objects) => {
     const workflow = workflowOf(objects);
     const names = namedBy(workflow);
-    const isCurrent = (child: Stored) => !isOfPastAttempt(workflow, child);
+    const isCurrent = (child: Stored) => reusesJobs || !isOfPastAttempt(workflow, child);
     const relevantRuns = all(objects, runs).filter(
       (run) => !isFinished(run) || names.includes(run.metadata.name) || (hasStarted(run) && isCurrent(run)),
     );

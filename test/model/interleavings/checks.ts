@@ -1,4 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
+import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowActions } from "#api/resources.ts";
 import type { Change } from "#apiserver/index.ts";
 import { resultRules } from "#test/simulation/guarantees/results.ts";
@@ -77,6 +78,13 @@ function checkStart(before: Objects, verb: Write["verb"], run: Run, report: Repo
   if (run.status?.phase !== "Running" || old?.status?.phase === "Running") return;
   const first = started.find((other) => attemptOf(other) === attemptOf(run));
   if (first !== undefined) report("no attempt starts twice", attemptOf(run), `first as Run ${first.metadata.name}`);
+  if (!workflowOf(before).status?.actionHistory?.some(({ fromFailedStep }) => fromFailedStep)) return;
+  for (const { metadata, spec } of started.filter(({ status }) => status?.phase === "Succeeded")) {
+    if (metadata.labels?.[labels.step] === run.metadata.labels?.[labels.step])
+      report("a Retry from the failed step repeats no earlier step", attemptOf(run), `first as Run ${metadata.name}`);
+    if (spec.workspace?.name !== run.spec.workspace?.name)
+      report("a job continues with its latest files", attemptOf(run), `they are in ${spec.workspace?.name}`);
+  }
 }
 
 /** A workspace that is created again must get the files of all its Runs. Admission rejects a Run that has no workspace. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { modelOf } from "./model.ts";
 import { type Bounds, explore, summarize } from "./search.ts";
-import { diamond, gate, matrix, movingJob } from "./workflows.ts";
+import { diamond, gate, matrix, movingJob, runbook } from "./workflows.ts";
 
 const isFull = process.env.KRT_MODEL === "full";
 
@@ -19,12 +19,19 @@ const cases = [
     ],
   },
   { name: "a job that moves", scenario: movingJob, bounded: [lossAndCrash] },
+  { name: "a Retry from the failed step", scenario: runbook, bounded: [{ ...complete, actions: 1 }] },
+  {
+    name: "a Retry from the failed step of a job that moves",
+    scenario: { ...runbook, givesNotice: true as const },
+    bounded: [],
+    full: { ...complete, actions: 1 },
+  },
   { name: "a diamond", scenario: diamond, bounded: [actionAndCrash, lossAndCrash] },
   { name: "a matrix of two", scenario: matrix, bounded: [actionAndCrash, lossAndCrash] },
 ];
 
-for (const { name, scenario, bounded } of cases) {
-  for (const bounds of isFull ? [complete] : bounded) {
+for (const { name, scenario, bounded, full = complete } of cases) {
+  for (const bounds of isFull ? [full] : bounded) {
     const title = `${name} (WorkflowActions: ${bounds.actions}, lost Pods: ${bounds.lostPods}, crashes: ${bounds.crashes})`;
     test(`every interleaving of ${title} follows the rules`, { timeout: 3_600_000 }, async () => {
       const exploration = await explore(modelOf(scenario), bounds);

@@ -56,7 +56,7 @@ export function sourceOf(jobs: Scenario["jobs"]): Source {
 export function modelOf({ jobs, requests, givesNotice }: Scenario, defect: Partial<Steps> = {}): Model<State> {
   const steps: Steps = { advance, reconcileWorkspace, ...defect };
   const source = sourceOf(jobs);
-  const canonical = createCanonicalizer();
+  const canonical = createCanonicalizer(requests.some(({ retry }) => retry?.fromFailedStep));
   const reconciles = new Map<string, Move<State>[]>();
   const withPod = memoize((workspace: PersistentWorkspace) => steps.reconcileWorkspace(workspace, false));
   const withoutPod = memoize((workspace: PersistentWorkspace) => steps.reconcileWorkspace(workspace, true));

@@ -53,3 +53,8 @@ export const movingJob: Scenario = {
   requests: everyVerb,
   givesNotice: true,
 };
+
+export const runbook: Scenario = {
+  jobs: { host: job({ steps: [script("reboot"), script("check")] }) },
+  requests: [{ action: "Retry", retry: { fromFailedStep: true } }],
+};
