@@ -4,8 +4,9 @@ import { under } from "../../field-error.ts";
 import { expandMatrix } from "../../matrix.ts";
 import { expressionsIn, usageOf } from "../expression.ts";
 import { evaluateEarly } from "../plan/early.ts";
-import { excludedByFilter, noMachine, type Placement, placementOf } from "../plan/placement.ts";
+import { excludedByFilter, noMachine, placementOf } from "../plan/placement.ts";
 import { type GithubJob, type Problem, warning } from "./model.ts";
+import { otherSystemWarnings, type PlacedInstance } from "./other-systems.ts";
 
 export interface KnownPlacements {
   /** The Runtimes that the file determines. */
@@ -26,9 +27,10 @@ export function knownPlacements(job: GithubJob, path: string, settings: GithubSe
   const trees = expressionsIn([job["runs-on"], image]);
   const instances = trees.length === 0 ? [{}] : knownInstances(job, settings);
   const isKnown = readsOnly(trees, ["matrix", "github", "vars"]) && instances !== undefined;
-  const placements = (isKnown ? instances : []).flatMap((matrix): Placement[] => {
+  const placements = (isKnown ? instances : []).flatMap((matrix): PlacedInstance[] => {
     try {
-      return [placementOf(job, settings, { contexts: { matrix, github: settings.context, vars: settings.vars } })];
+      const contexts = { matrix, github: settings.context, vars: settings.vars };
+      return [{ matrix, ...placementOf(job, settings, { contexts }) }];
     } catch {
       // The job reports the error when it starts.
       return [];
@@ -50,6 +52,7 @@ export function knownPlacements(job: GithubJob, path: string, settings: GithubSe
           ...(isObject(job["runs-on"]) ? [] : labelWarnings(labels, at, settings)),
         ],
   );
+  if (settings.machine === undefined) warnings.push(...otherSystemWarnings(placements, at));
   return {
     runtimes: isKnown || settings.machine === undefined ? runtimes : [settings.machine.runtime],
     isLeftOut: placements.length > 0 && runtimes.length === 0,
