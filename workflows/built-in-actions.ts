@@ -62,8 +62,8 @@ const catalog = {
     post: true,
   },
   "ruby/setup-ruby": {
-    inputs: "ruby-version bundler-cache working-directory",
-    irrelevant: "token cache-version",
+    inputs: "ruby-version bundler-cache working-directory cache-version",
+    irrelevant: "token",
     only: { rubygems: "default", bundler: "default" },
     post: true,
   },

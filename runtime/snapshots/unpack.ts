@@ -5,6 +5,7 @@ import { readTar, type Visit } from "#runtime/artifacts/read-tar.ts";
 import { outputReadBytes } from "#runtime/outputs/parse.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { only } from "#stores/streams.ts";
+import { maxRewrittenBytes, type RewritePaths } from "#util/rewrite-paths.ts";
 import {
   limitCounter,
   linkPrefix,
@@ -16,7 +17,7 @@ import {
   savedDirectories,
   snapshotLimits,
 } from "./format.ts";
-import { maxRelocatedBytes, type Relocate, relocator } from "./relocate.ts";
+import { relocator } from "./relocate.ts";
 
 const kinds = new Map<string, TreeEntry["kind"]>([
   ["File", "File"],
@@ -38,10 +39,10 @@ export async function unpackSnapshot(
   const count = limitCounter(limits);
   const directories = savedDirectories(layout);
   let current: { readonly prefix: string; readonly writer: TreeWriter } | undefined;
-  let relocate: Relocate | undefined;
+  let relocate: RewritePaths | undefined;
   let hasOrigin = false;
   const restore: Visit = async ({ path, type, linkPath, mode, sizeBytes, modifiedAt = 0 }, content) => {
-    const isRelocated = sizeBytes <= maxRelocatedBytes && path !== outputsName;
+    const isRelocated = sizeBytes <= maxRewrittenBytes && path !== outputsName;
     const relocated = isRelocated ? relocate?.(path, await readAll(content)) : undefined;
     count(path, relocated?.length ?? sizeBytes);
     const kind = kinds.get(type);

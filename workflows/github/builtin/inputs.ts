@@ -45,8 +45,23 @@ export function resolvePath({ directories }: BuiltInContext, path: string, base 
   );
 }
 
-/** Returns the 4 of `@v4` or `@v4.1.0`. The version of an action that is pinned to a commit is not known. */
-export function majorVersion({ ref }: BuiltInContext): number | undefined {
-  const major = /^v(\d+)(\.|$)/.exec(ref)?.[1];
-  return major === undefined ? undefined : Number(major);
+/**
+ * Whether the step uses at least this major version of the action. A commit or a branch counts as the newest version.
+ *
+ * @param effect what the newer version does, for a warning about that assumption. Omit it only if the job's result cannot change.
+ */
+export function isAtLeast(context: BuiltInContext, major: number, effect?: string): boolean {
+  const written = /^(?:releases\/)?v(\d+)(\.|$)/.exec(context.ref)?.[1];
+  if (written === undefined && effect !== undefined) {
+    context.warning(
+      `the version of the action at ${context.ref} is not known, so ${effect}, as in v${major} and later. To get an earlier version's behavior, use its tag.`,
+    );
+  }
+  return Number(written ?? major) >= major;
+}
+
+/** Exports each variable that the job has not set. */
+export function exportDefaults(context: BuiltInContext, variables: Readonly<Record<string, string>>): void {
+  for (const [name, value] of Object.entries(variables))
+    if (context.env()[name] === undefined) context.exportVariable(name, value);
 }

@@ -24,6 +24,8 @@ export interface ExecResult {
 export interface JobDirectories {
   /** `GITHUB_WORKSPACE` */
   readonly workspace: string;
+  /** The outermost parent of the workspace that belongs to the job. Defaults to the workspace. */
+  readonly root?: string;
   /** `HOME`, which the job does not share with other jobs. */
   readonly home: string;
   /** The runner's files. An action can create subdirectories here, and they are deleted with the job. */

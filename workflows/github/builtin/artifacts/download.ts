@@ -6,7 +6,7 @@ import type { AvailableArtifact } from "../../../runner-protocol.ts";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { isDirectory, namesIn } from "../files.ts";
-import { booleanInput, listInput, majorVersion, resolvePath } from "../inputs.ts";
+import { booleanInput, isAtLeast, listInput, resolvePath } from "../inputs.ts";
 import { artifactId } from "./artifact-id.ts";
 
 export const downloadArtifact: BuiltInAction = {
@@ -20,7 +20,9 @@ export const downloadArtifact: BuiltInAction = {
     for (const name of names) {
       const uploads = available.filter((artifact) => artifact.name === name);
       // Before version 4, all uploads with the same name formed one artifact. Since then, the latest upload replaces the others.
-      for (const upload of (majorVersion(context) ?? 4) < 4 ? uploads : uploads.slice(-1)) {
+      const isReplaced =
+        uploads.length > 1 && isAtLeast(context, 4, `only the latest upload of "${name}" is downloaded`);
+      for (const upload of isReplaced ? uploads.slice(-1) : uploads) {
         copyArtifact(context, upload, isFlat ? target : join(target, name));
       }
     }
@@ -69,14 +71,7 @@ function selectNames(context: BuiltInContext, names: readonly string[]): readonl
 /** Whether the files go directly into `path`, instead of into one directory for each artifact. */
 function isDownloadedFlat(context: BuiltInContext, count: number): boolean {
   if (booleanInput(context, "merge-multiple") || context.input("name") !== "") return true;
-  if (count !== 1) return false;
-  const major = majorVersion(context);
-  if (major === undefined) {
-    context.warning(
-      `the version of actions/download-artifact@${context.ref} is not known, so its only artifact is extracted directly into the path, as in v5 and later`,
-    );
-  }
-  return (major ?? 5) >= 5;
+  return count === 1 && isAtLeast(context, 5, "its only artifact is extracted directly into the path");
 }
 
 function copyArtifact(context: BuiltInContext, { name, path }: AvailableArtifact, target: string): void {

@@ -7,14 +7,19 @@ import { parsePatterns, searchRoots } from "../../runner/glob-patterns.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { glob } from "../../runner/system/glob.ts";
 import { isFile, isInside } from "../files.ts";
-import { booleanInput, choiceInput, majorVersion, requiredInput } from "../inputs.ts";
+import { booleanInput, choiceInput, isAtLeast, requiredInput } from "../inputs.ts";
 import { artifactId } from "./artifact-id.ts";
 
 export const uploadArtifact: BuiltInAction = {
   async main(context) {
     const patterns = requiredInput(context, "path");
     const ifNone = choiceInput(context, "if-no-files-found", ["warn", "error", "ignore"]);
-    const excludeHidden = !booleanInput(context, "include-hidden-files");
+    // Versions 3.2 and 4.4 stopped uploading hidden files by default.
+    const excludeHidden = !booleanInput(
+      context,
+      "include-hidden-files",
+      /^v([12]|3\.[01]|4\.[0-3])\b/.test(context.ref),
+    );
     const matches = glob(patterns, { ...context.directories, excludeHidden });
     const files = matches.map(({ path }) => path).filter(isFile);
     if (files.length === 0) {
@@ -55,7 +60,7 @@ function prepareTarget(context: BuiltInContext, name: string): string {
   const target = join(directory, name);
   const marker = join(context.directories.job, "uploaded-artifacts", name);
   const overwrite = booleanInput(context, "overwrite");
-  if (existsSync(marker) && (majorVersion(context) ?? 4) >= 4) {
+  if (existsSync(marker) && isAtLeast(context, 4)) {
     rmSync(target, { recursive: true, force: true });
     if (!overwrite) {
       context.warning(

@@ -1,6 +1,7 @@
 /**
  * Packs and unpacks the files of a cache, with flat memory. Every job has a different workspace and home directory, so an archive
- * stores these as `.` and `~`. Workflows that an earlier version of kruntimes imported use the same format.
+ * stores these as `.` and `~`, and their original paths in its comment. Workflows that an earlier version of kruntimes imported use the
+ * same format, without the comment.
  */
 import { hash } from "node:crypto";
 import {
@@ -22,6 +23,7 @@ import type { BuiltInContext } from "../../runner/built-in.ts";
 import { glob } from "../../runner/system/glob.ts";
 import { isInside } from "../files.ts";
 import { resolvePath } from "../inputs.ts";
+import { originOf, Relocation } from "./relocation.ts";
 
 const blockSize = 512;
 const chunkSize = 1024 * 1024;
@@ -57,6 +59,7 @@ export async function pack(
   const matches = glob(patterns, { ...context.directories, descendants: false, followLinks: false });
   if (matches.length === 0) return false;
   function* blocks(): Generator<Buffer> {
+    yield new Pax({ comment: originOf(context.directories) }, true).encode();
     for (const path of withoutNested(matches.map(({ path }) => path))) yield* blocksOf(context, path);
     yield Buffer.alloc(2 * blockSize);
   }
@@ -125,7 +128,8 @@ async function* batched(chunks: Iterable<Buffer>): AsyncGenerator<Buffer> {
 }
 
 /** Files are written synchronously, which is several times faster for many small files. */
-export function unpack(context: BuiltInContext, file: string, { isCompressed = false } = {}): Promise<void> {
+export async function unpack(context: BuiltInContext, file: string, { isCompressed = false } = {}): Promise<void> {
+  let relocation: Relocation | undefined;
   const unpacker = new UnpackSync({
     cwd: context.directories.workspace,
     preservePaths: true,
@@ -135,10 +139,13 @@ export function unpack(context: BuiltInContext, file: string, { isCompressed = f
       if (!(entry instanceof ReadEntry)) return false;
       entry.path = resolvePath(context, entry.path);
       if (entry.type === "Link") entry.linkpath = resolvePath(context, entry.linkpath ?? "");
+      relocation ??= new Relocation(context.directories, entry.globalExtended?.comment);
+      relocation.adapt(entry);
       return true;
     },
   });
-  return parse(context, file, unpacker, isCompressed);
+  await parse(context, file, unpacker, isCompressed);
+  relocation?.finish();
 }
 
 /** @throws if the archive is invalid, or has been cut off between two files */
@@ -163,11 +170,13 @@ export async function parse(
   if (!isComplete) throw new Error("the archive is incomplete");
 }
 
-function toPortable({ directories: { workspace, home } }: BuiltInContext, path: string): string {
-  // One of the directories can be inside the other, and the inner one must win.
-  const roots = Object.entries({ ".": workspace, "~": home }).sort(([, a], [, b]) => b.length - a.length);
-  const [symbol, root] = roots.find(([, directory]) => isInside(path, directory)) ?? [];
-  return root === undefined ? path : `${symbol}/${relative(root, path)}`.replace(/\/$/, "");
+function toPortable({ directories: { workspace, home, root = workspace } }: BuiltInContext, path: string): string {
+  // One of the directories can be inside another, and the inner one must win.
+  const owner = [workspace, home, root]
+    .sort((a, b) => b.length - a.length)
+    .find((directory) => isInside(path, directory));
+  if (owner === undefined) return path;
+  return (owner === home ? `~/${relative(home, path)}` : `./${relative(workspace, path)}`).replace(/\/$/, "");
 }
 
 /** A directory is archived with its contents, so `dir/**` would otherwise store each file once for every parent. */

@@ -92,8 +92,8 @@ test("the least recently used entries are deleted when the cache exceeds its lim
 
 test.each([
   ["is cut off", "truncate -s 2000 *.tar"],
-  ["has a changed byte", "printf y | dd of=$(echo *.tar) bs=1 seek=1000 conv=notrunc"],
-  ["has no digest, and is cut off between two files", "rm *.sum; truncate -s 5632 *.tar"],
+  ["has a changed byte", "printf y | dd of=$(echo *.tar) bs=1 seek=2000 conv=notrunc"],
+  ["has no digest, and is cut off between two files", "rm *.sum; truncate -s 6656 *.tar"],
 ])("an entry that %s is a miss with a warning, restores nothing, and can be saved again", async (_, damage) => {
   const { job, directory } = jobs();
   const inputs = { key: "k", path: "a\nb" };

@@ -1,6 +1,7 @@
 /** The `cache` input of the toolchain actions, which keeps a package manager's downloads between jobs. */
+import { dirname } from "node:path";
 import type { BuiltInContext } from "../../runner/built-in.ts";
-import { hashFiles } from "../../runner/system/glob.ts";
+import { glob, hashFiles } from "../../runner/system/glob.ts";
 import { isInside } from "../files.ts";
 import { restoreCache, saveLater } from "./cache.ts";
 
@@ -13,15 +14,28 @@ export interface DependencyCache {
   readonly files: readonly string[];
   /** Whether GitHub's action fails if no file matches. */
   readonly requiresFiles?: boolean;
+  /** Whether to ignore the entries for other contents of the files. */
+  readonly isExact?: boolean;
   readonly restore?: boolean;
   readonly save?: boolean;
 }
 
-/** The action must also include `savePending`. Returns the key. */
-export async function cacheDependencies(context: BuiltInContext, cache: DependencyCache): Promise<string> {
+const patternsOf = (context: BuiltInContext, files: readonly string[]): string =>
+  context.input("cache-dependency-path") || files.join("\n");
+
+/** Returns the directories of the files that list the dependencies. */
+export function projectDirectories(context: BuiltInContext, files: readonly string[]): string[] {
+  return [...new Set(glob(patternsOf(context, files), context.directories).map(({ path }) => dirname(path)))];
+}
+
+/** The action must also include `savePending`. Returns the key, and the key of the entry that was restored. */
+export async function cacheDependencies(
+  context: BuiltInContext,
+  cache: DependencyCache,
+): Promise<{ key: string; matched: string | undefined }> {
   const { name, requiresFiles = false, restore = true, save = true } = cache;
   const { home, workspace, temp } = context.directories;
-  const files = context.input("cache-dependency-path") || cache.files.join("\n");
+  const files = patternsOf(context, cache.files);
   const hash = hashFiles([files], context.directories);
   if (hash === "" && requiresFiles) {
     context.warning(
@@ -32,9 +46,10 @@ export async function cacheDependencies(context: BuiltInContext, cache: Dependen
   const key = prefix + (hash || "no-files");
   // Other directories outlive the job anyway, and other jobs might be using them.
   const own = cache.directories.filter((path) => [home, workspace, temp].some((root) => isInside(path, root)));
-  const patterns = own.join("\n");
-  const matched = restore && own.length > 0 ? await restoreCache(context, patterns, [key, prefix]) : undefined;
+  const patterns = [...new Set(own)].join("\n");
+  const keys = cache.isExact ? [key] : [key, prefix];
+  const matched = restore && own.length > 0 ? await restoreCache(context, patterns, keys) : undefined;
   context.setOutput("cache-hit", String(matched === key));
   if (save && matched !== key) saveLater(context, patterns, key);
-  return key;
+  return { key, matched };
 }

@@ -144,8 +144,16 @@ test("submodules are checked out on request", async () => {
   // As on GitHub, any other value means false.
   await job.uses(checkout, { submodules: "yes", clean: "no" });
   expect(job.run("git submodule status")).toMatch(/^-/);
-  await job.uses(checkout, { submodules: "recursive" });
+  await job.uses(checkout, { submodules: "recursive", token: "secret" });
   expect(job.run("cat lib/file")).toBe("2");
+  expect(job.run("git -C lib config --get-regexp extraheader")).toContain("AUTHORIZATION");
+});
+
+test("a run for an annotated tag keeps the tag's annotation", async () => {
+  const GITHUB_SHA = shell(`${server}/acme/app`, "git rev-parse v1^{commit}");
+  const job = new TestJob({ RUNNER_SOURCE: `file://${server}/acme/app`, GITHUB_SHA, GITHUB_REF: "refs/tags/v1" });
+  await job.uses(checkout, { "fetch-depth": "0" });
+  expect(job.run("git describe")).toBe("v1");
 });
 
 test.each([

@@ -43,7 +43,10 @@ export const checkout: BuiltInAction = {
       run(context, "git", [...config, ...args], { cwd: directory, env, capture: true, ...more });
     try {
       await checkOut({ context, options, tree, git });
-      if (credentials && options.persistCredentials) await git(["config", "include.path", credentials]);
+      if (!credentials || !options.persistCredentials) return;
+      const persist = ["config", "include.path", credentials];
+      await git(persist);
+      if (options.submodules !== "false") await git(["submodule", "foreach", "--recursive", "git", ...persist]);
     } finally {
       if (credentials && !options.persistCredentials) rmSync(dirname(credentials), { recursive: true });
     }
@@ -74,6 +77,7 @@ async function checkOut(checkout: Checkout): Promise<void> {
   }
   if (options.submodules !== "false") {
     const recursive = options.submodules === "recursive" ? ["--recursive"] : [];
+    await git(["submodule", "sync", ...recursive]);
     await git(["submodule", "update", "--init", "--force", ...recursive], { capture: false });
   }
   context.setOutput("ref", context.input("ref") || target.ref);
@@ -162,7 +166,11 @@ async function fetchCommit(checkout: Checkout, target: Target): Promise<string> 
   const [fetched = "", commit = ""] = (await git(["rev-parse", "FETCH_HEAD", "FETCH_HEAD^{commit}"])).split("\n");
   if (tree?.filter && depth > 0) await limitHistory(checkout, commit);
   const tracking = trackingRef(target.ref);
-  if (tracking) await git(["update-ref", tracking, fetched]);
+  // Replacing an annotated tag with its commit would hide the tag from `git describe`.
+  const isTagged =
+    tracking?.startsWith("refs/tags/") &&
+    (await git(["for-each-ref", "--format=%(*objectname)", tracking])).trim() === commit;
+  if (tracking && !isTagged) await git(["update-ref", tracking, fetched]);
   return commit;
 }
 

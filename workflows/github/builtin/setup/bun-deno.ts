@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { BuiltInAction } from "../../runner/built-in.ts";
 import { readText } from "../files.ts";
-import { majorVersion } from "../inputs.ts";
+import { isAtLeast } from "../inputs.ts";
 import { outputOf } from "../programs.ts";
 import { addPrograms, findInstalled, isMusl } from "../tools/machine.ts";
 import { binaryReleases } from "../tools/npm-registry.ts";
@@ -35,7 +35,9 @@ export const setupBun: BuiltInAction = {
 export const setupDeno: BuiltInAction = {
   async main(context) {
     const packageName = `@deno/${process.platform}-${process.arch}${process.platform === "linux" ? "-glibc" : ""}`;
-    const requested = requestedVersion(context, "deno") || (majorVersion(context) === 1 ? "1.x" : "2.x");
+    const requested =
+      requestedVersion(context, "deno", { prefersFile: true }) ||
+      (isAtLeast(context, 2, "the default is Deno 2") ? "2.x" : "1.x");
     const deno = await selectTool(context, {
       name: "Deno",
       requested,
@@ -43,9 +45,10 @@ export const setupDeno: BuiltInAction = {
       installed: await findInstalled(context, "deno", ["TOOLS/deno/*/*/deno", "~/.deno/bin/deno"]),
       releases: () => binaryReleases(context, { tool: "deno", packageName, executable: "deno" }),
     });
-    context.addPath(join(context.directories.home, ".deno/bin"));
+    context.addPath(context.env().DENO_INSTALL_ROOT || join(context.directories.home, ".deno/bin"));
     addPrograms(context, { deno: deno.path });
     context.setOutput("deno-version", deno.version);
+    context.setOutput("release-channel", deno.version.includes("-rc") ? "rc" : "stable");
   },
   hasTrustedOutputs: true,
 };

@@ -1,9 +1,11 @@
 /** `actions/setup-go`. */
+import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { unlessErrno } from "#util/fallback.ts";
 import type { BuiltInAction } from "../../runner/built-in.ts";
 import { savePending } from "../cache/cache.ts";
 import { cacheDependencies } from "../cache/dependencies.ts";
-import { booleanInput, majorVersion } from "../inputs.ts";
+import { booleanInput, isAtLeast, resolvePath } from "../inputs.ts";
 import { run } from "../programs.ts";
 import { goReleases } from "../tools/go-proxy.ts";
 import { addPrograms, findInstalled, siblings } from "../tools/machine.ts";
@@ -14,7 +16,13 @@ const locations = ["TOOLS/go/*/*/bin/go", "/usr/local/go*/bin/go", "/usr/lib/go-
 
 export const setupGo: BuiltInAction = {
   async main(context) {
-    const requested = requestedVersion(context, "go");
+    const wasLocal = context.env().GOTOOLCHAIN === "local";
+    const keepsVersion = isAtLeast(
+      context,
+      6,
+      wasLocal ? undefined : "GOTOOLCHAIN=local keeps Go from switching to the version in go.mod",
+    );
+    const requested = requestedVersion(context, "go", { readsToolchain: keepsVersion && !wasLocal });
     const installed = await findInstalled(context, "go", locations, ["version"]);
     const range = goRange(requested, new Date());
     const go = await selectTool(context, {
@@ -25,8 +33,7 @@ export const setupGo: BuiltInAction = {
       releases: () => goReleases(context, range),
       resolve: booleanInput(context, "check-latest") && requested !== "" ? "highest" : undefined,
     });
-    // Since version 6, the action keeps Go from switching to the version that go.mod asks for.
-    if ((majorVersion(context) ?? 0) >= 6) context.exportVariable("GOTOOLCHAIN", "local");
+    if (keepsVersion) context.exportVariable("GOTOOLCHAIN", "local");
     // A GOROOT from the image belongs to the default version.
     // Go before version 1.10 does not find its own directory.
     if ((context.env().GOROOT && go !== installed[0]) || satisfies(go.version, "<1.10", { includePrerelease: true }))
@@ -34,10 +41,13 @@ export const setupGo: BuiltInAction = {
     const options = { cwd: "/", env: { GOTOOLCHAIN: "local" }, capture: true };
     const settings = await run(context, go.path, ["env", "GOPATH", "GOMODCACHE", "GOCACHE"], options);
     const [gopath = "", ...directories] = settings.trim().split("\n").filter(Boolean);
-    context.addPath(join(gopath.split(":")[0] ?? "", "bin"));
+    const bin = resolvePath(context, join(gopath.split(":")[0] ?? "", "bin"));
+    // A GOPATH from the image can be read-only.
+    unlessErrno(["EACCES", "EROFS"], () => mkdirSync(bin, { recursive: true }));
+    context.addPath(bin);
     addPrograms(context, { go: go.path, ...siblings(go.path, ["gofmt"]) });
     context.setOutput("go-version", go.version);
-    if (booleanInput(context, "cache", (majorVersion(context) ?? 4) >= 4)) {
+    if (booleanInput(context, "cache", isAtLeast(context, 4))) {
       await cacheDependencies(context, { name: `go-${go.version}`, directories, files: ["go.mod", "go.sum"] });
     }
   },

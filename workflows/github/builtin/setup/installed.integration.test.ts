@@ -10,9 +10,10 @@ function jobWith(files: Record<string, string>, env: Record<string, string> = al
   return new TestJob({ PATH: `${home}/bin`, RUNNER_USER_HOME: home, ...env });
 }
 
+const go = (version: string) =>
+  `#!/bin/sh\n[ "$1" = env ] && printf '%s\\n' ~/go ~/go/mod ~/cache || echo go version go${version}`;
+
 test("setup-go selects the version in go.mod, and warns if it is missing", async () => {
-  const go = (version: string) =>
-    `#!/bin/sh\n[ "$1" = env ] && printf '%s\\n' ~/go ~/go/mod ~/cache || echo go version go${version}`;
   const job = jobWith({ "bin/go": go("1.3.1"), "sdk/go1.2.5/bin/go": go("1.2.5") }).write({ "go.mod": "go 1.2" });
   expect((await job.uses("actions/setup-go@v5", { "go-version": "1.1" })).warnings).toEqual([
     expect.stringMatching(/^Go 1.1 is not available.*The job uses Go 1.3.1 instead/),
@@ -43,7 +44,7 @@ test("setup-ruby reads .ruby-version and installs gems, and JRuby does not silen
   const files = { [`${bin}/ruby`]: printing("ruby 3.2.1"), [`${bin}/bundle`]: '#!/bin/sh\necho "$1" >> calls' };
   const job = jobWith(files).write({ ".ruby-version": "ruby-3.2.1", Gemfile: "" });
   expect((await job.uses("ruby/setup-ruby@v1", { "bundler-cache": "true" })).warnings).toEqual([]);
-  expect(job.run("echo $(ruby) $(< calls)")).toBe("ruby 3.2.1 config install");
+  expect(job.run("echo $(ruby) $(< calls)")).toBe("ruby 3.2.1 config lock install");
   const { warnings } = await job.uses("ruby/setup-ruby@v1", { "ruby-version": "jruby-3.2" });
   expect(warnings).toEqual([expect.stringContaining("Ruby jruby-3.2 is not available")]);
 });
@@ -185,4 +186,54 @@ test("setup-node treats any check-latest other than true as false", async () => 
     "check-latest": "sometimes",
   });
   expect([outputs["node-version"], warnings]).toEqual(["v3.1.0", []]);
+});
+
+test.each([
+  ["v5", {}, "1.2.5", undefined, 0],
+  ["v6", {}, "1.3.1", "local", 0],
+  ["v6", { GOTOOLCHAIN: "local" }, "1.2.5", "local", 0],
+  ["a".repeat(40), {}, "1.3.1", "local", 1],
+])("setup-go@%s with %j selects %s from go.mod, and GOTOOLCHAIN is %s", async (ref, env, ...expected) => {
+  const job = jobWith({ "bin/go": go("1.3.1"), "sdk/go1.2.5/bin/go": go("1.2.5") }, env);
+  job.write({ "go.mod": "go 1.2\ntoolchain go1.3.1" });
+  const { outputs, warnings } = await job.uses(`actions/setup-go@${ref}`, { "go-version-file": "go.mod" });
+  expect([outputs["go-version"], job.env.GOTOOLCHAIN, warnings.length]).toEqual(expected);
+  expect(job.run("echo ~/go/*")).toBe(`${job.directories.home}/go/bin`);
+});
+
+test.each([
+  ["actions/setup-node@v4", { "node-version-file": "app/package.json" }, "Node.js 1.1"],
+  ["denoland/setup-deno@v2", { "deno-version": "2", "deno-version-file": ".dvmrc" }, "Deno 1.2"],
+  ["shivammathur/setup-php@v2", {}, "PHP 1.3"],
+  ["dtolnay/rust-toolchain@master", { toolchain: "1.7" }, "Rust 1.70"],
+])("%s with %j asks for %s", async (action, inputs, tool) => {
+  const job = jobWith({}, { NPM_CONFIG_REGISTRY: "none" }).write({
+    "app/package.json": '{"volta": {"extends": "../package.json"}}',
+    "package.json": '{"volta": {"node": "1.1"}}',
+    ".dvmrc": "1.2",
+    "composer.json": '{"config": {"platform": {"php": "1.3.9"}}}',
+  });
+  await expect(job.uses(action, inputs)).rejects.toThrow(`${tool} is not available`);
+});
+
+test("setup-java adds its JDK before Maven's other toolchains, and keeps existing settings", async () => {
+  const job = jobWith({ "bin/java": printing("7"), release: 'JAVA_VERSION="7.0.1"' });
+  writeFiles(job.directories.home, {
+    ".m2/settings.xml": "mirror",
+    ".m2/toolchains.xml": "<toolchains><toolchain>other</toolchain></toolchains>",
+  });
+  await job.uses("actions/setup-java@v4", { "java-version": "7", distribution: "zulu" });
+  expect(job.run("echo $(< ~/.m2/settings.xml) $(< ~/.m2/toolchains.xml)")).toMatch(
+    new RegExp(`^mirror .*<version>7</version><vendor>zulu<.*<jdkHome>${job.env.JAVA_HOME}<.*>other<`),
+  );
+});
+
+test("setup-ruby freezes an existing lock file, and rejects a missing BUNDLE_GEMFILE", async () => {
+  const job = jobWith({ "bin/ruby": printing("ruby 3.2.1"), "bin/bundle": '#!/bin/sh\necho "$*" >> calls' });
+  const setUp = () => job.uses("ruby/setup-ruby@v1", { "bundler-cache": "true" });
+  job.write({ "gems.rb": "", "gems.locked": "" });
+  await setUp();
+  expect(job.run("echo $(< calls)")).toMatch(/deployment true install$/);
+  job.env.BUNDLE_GEMFILE = "missing";
+  await expect(setUp()).rejects.toThrow('BUNDLE_GEMFILE names "missing"');
 });

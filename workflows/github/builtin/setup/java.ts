@@ -12,6 +12,7 @@ import { findFiles, type Installation, which } from "../tools/machine.ts";
 import { type Release, requestedVersion, selectTool, substituteOrFail } from "../tools/select.ts";
 import { UnavailableError } from "../tools/unavailable-error.ts";
 import { satisfies, versionIn } from "../tools/versions.ts";
+import { addMavenToolchain, writeMavenSettings } from "./maven.ts";
 
 const locations = [
   "TOOLS/Java_*/*/*/bin/java",
@@ -39,12 +40,24 @@ const vendors: Readonly<Record<string, string>> = {
 const otherMachines = /graalvm|semeru|openj9/;
 
 const dependencyCaches = {
-  maven: { directories: [".m2/repository"], files: ["**/pom.xml"] },
+  maven: {
+    directories: [".m2/repository", ".m2/wrapper/dists"],
+    files: ["**/pom.xml", "**/.mvn/wrapper/maven-wrapper.properties", "**/.mvn/extensions.xml"],
+  },
   gradle: {
     directories: [".gradle/caches", ".gradle/wrapper"],
-    files: ["**/*.gradle*", "**/gradle-wrapper.properties", "**/*.versions.toml"],
+    files: [
+      "**/*.gradle*",
+      "**/gradle*.properties",
+      "**/*.versions.toml",
+      "**/versions.properties",
+      "buildSrc/**/*.kt",
+    ],
   },
-  sbt: { directories: [".ivy2/cache", ".sbt", ".cache/coursier"], files: ["**/*.sbt", "**/project/build.properties"] },
+  sbt: {
+    directories: [".ivy2/cache", ".sbt", ".cache/coursier"],
+    files: ["**/*.sbt", "**/project/build.properties", "**/project/*.scala"],
+  },
 };
 
 interface Jdk extends Installation {
@@ -86,9 +99,13 @@ export const setupJava: BuiltInAction = {
       context.addPath(dirname(jdk.path));
       context.exportVariable("JAVA_HOME", jdk.home);
       context.exportVariable(`JAVA_HOME_${jdk.version.split(".")[0]}_${process.arch.toUpperCase()}`, jdk.home);
+      if (distribution.startsWith("graalvm") && jdk.isRequestedDistribution)
+        context.exportVariable("GRAALVM_HOME", jdk.home);
+      addMavenToolchain(context, /^\d/.test(requested) ? requested : jdk.version, distribution, jdk.home);
       context.setOutput("path", jdk.home);
       context.setOutput("version", jdk.version);
     }
+    writeMavenSettings(context);
     context.setOutput("distribution", distribution);
     if (manager === "") return;
     const { directories, files } = dependencyCaches[manager];

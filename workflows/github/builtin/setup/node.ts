@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { savePending } from "../cache/cache.ts";
-import { cacheDependencies } from "../cache/dependencies.ts";
+import { cacheDependencies, projectDirectories } from "../cache/dependencies.ts";
 import { isFile, readText } from "../files.ts";
 import { choiceInput, isInputTrue } from "../inputs.ts";
 import { outputOf, run } from "../programs.ts";
@@ -160,28 +160,33 @@ async function cachePackages(context: BuiltInContext, manager: "npm" | "yarn" | 
     yarn: ["yarn.lock"],
     pnpm: ["pnpm-lock.yaml"],
   };
-  const directories = [await cacheDirectory(context, manager)];
-  const key = await cacheDependencies(context, {
+  // Each Yarn project can have a different version and cache directory.
+  const projects = manager === "yarn" ? projectDirectories(context, files.yarn) : [];
+  const directories: string[] = [];
+  for (const cwd of projects.length > 0 ? projects : [context.directories.workspace])
+    directories.push(await cacheDirectory(context, manager, cwd));
+  const { key, matched = "" } = await cacheDependencies(context, {
     name: manager,
     directories,
     files: files[manager],
     requiresFiles: true,
   });
   context.setOutput("cache-primary-key", key);
+  context.setOutput("cache-matched-key", /^[\w-]*$/.test(matched) ? matched : ""); // Scripts trust this action's outputs.
 }
 
-async function cacheDirectory(context: BuiltInContext, manager: "npm" | "yarn" | "pnpm"): Promise<string> {
+async function cacheDirectory(context: BuiltInContext, manager: "npm" | "yarn" | "pnpm", cwd: string): Promise<string> {
   if (manager === "npm") {
     // `npm config get cache` fails if the path contains something that looks like a token, such as the UID of a workflow run.
     const env = context.env();
     return env.npm_config_cache || env.NPM_CONFIG_CACHE || join(context.directories.home, ".npm");
   }
-  const isClassic = manager === "yarn" && (await outputOf(context, "yarn", ["--version"]))?.startsWith("1.");
+  const isClassic = manager === "yarn" && (await outputOf(context, "yarn", ["--version"], { cwd }))?.startsWith("1.");
   const args =
     manager === "pnpm"
       ? ["store", "path", "--silent"]
       : isClassic
         ? ["cache", "dir"]
         : ["config", "get", "cacheFolder"];
-  return (await run(context, manager, args, { capture: true })).trim();
+  return (await run(context, manager, args, { cwd, capture: true })).trim();
 }

@@ -5,10 +5,10 @@
  * would change the machine's Python, and `pip install --user` fails. Instead, the job gets a copy of the executable beside links to the
  * standard library. Python then takes that directory for its installation.
  */
-import { constants, copyFileSync, existsSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
+import { constants, copyFileSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import type { BuiltInContext } from "../../runner/built-in.ts";
-import { isInside, namesIn } from "../files.ts";
+import { isInside, jobPythons, namesIn } from "../files.ts";
 import { run } from "../programs.ts";
 import { newJobDirectory } from "../tools/machine.ts";
 import { listWheels } from "../tools/pypi.ts";
@@ -24,7 +24,16 @@ export interface JobPython {
 }
 
 export async function createJobPython(context: BuiltInContext, base: Python): Promise<JobPython> {
-  const python = (await copyInstallation(context, base)) ?? (await createVirtualEnvironment(context, base));
+  // Cached virtual environments refer to this directory, so it has the same name in every job.
+  const version = base.implementation === "CPython" ? base.version : base.release;
+  const prefix = join(jobPythons(context.directories), `${versionedName(base)}-${version}`);
+  const path = join(prefix, "bin/python");
+  // As on GitHub, a second step for the same version keeps the packages that the job has installed.
+  const existing = existsSync(path) ? await inspectPython(context, path) : undefined;
+  if (existing !== undefined) return { prefix, path, scripts: existing.scripts };
+  rmSync(prefix, { recursive: true, force: true });
+  const python =
+    (await copyInstallation(context, base, prefix)) ?? (await createVirtualEnvironment(context, base, prefix));
   try {
     const wheels = await seedWheels(context, base);
     const pip = wheels.find((wheel) => basename(wheel).startsWith("pip-")) ?? "";
@@ -38,11 +47,10 @@ export async function createJobPython(context: BuiltInContext, base: Python): Pr
 }
 
 /** Returns undefined if this build of Python does not find its installation relative to its executable. */
-async function copyInstallation(context: BuiltInContext, base: Python): Promise<JobPython | undefined> {
+async function copyInstallation(context: BuiltInContext, base: Python, prefix: string): Promise<JobPython | undefined> {
   if (!isInside(base.stdlib, base.prefix)) return undefined;
-  const prefix = realpathSync(newJobDirectory(context, "python"));
-  const link = (directory: string, wanted: (name: string) => boolean) => {
-    const target = join(prefix, relative(base.prefix, directory));
+  const link = (directory: string, wanted: (name: string) => boolean, to = relative(base.prefix, directory)) => {
+    const target = join(prefix, to);
     mkdirSync(target, { recursive: true });
     for (const name of namesIn(directory).filter(wanted)) {
       if (!existsSync(join(target, name))) symlinkSync(join(directory, name), join(target, name));
@@ -51,6 +59,9 @@ async function copyInstallation(context: BuiltInContext, base: Python): Promise<
   link(base.stdlib, (name) => !["site-packages", "dist-packages", "EXTERNALLY-MANAGED"].includes(name));
   mkdirSync(join(prefix, relative(base.prefix, base.stdlib), "site-packages"));
   link(join(base.prefix, "lib"), (name) => /^lib.*\.(so|dylib|a)\b/.test(name));
+  // This directory is for LD_LIBRARY_PATH, where the other libraries of a conda package would replace the machine's.
+  link(join(base.prefix, "lib"), (name) => /^libpython.*\.so/.test(name), "libpython");
+  link(join(base.prefix, "lib/pkgconfig"), (name) => name.startsWith("python"));
   link(
     join(base.prefix, "include"),
     (name) => name === basename(base.stdlib) || name.startsWith(`${versionedName(base)}m`),
@@ -62,6 +73,8 @@ async function copyInstallation(context: BuiltInContext, base: Python): Promise<
   const aliases = [`python${major}`, `python${major}.${minor}`, versionedName(base)];
   if (base.implementation === "PyPy") aliases.push("pypy", `pypy${major}`);
   for (const alias of new Set(aliases)) symlinkSync("python", join(prefix, "bin", alias));
+  const config = `${versionedName(base)}-config`;
+  if (existsSync(join(prefix, "bin", config))) symlinkSync(config, join(prefix, `bin/python${major}-config`));
   // GitHub's builds also have this link, and some actions run `$pythonLocation/python`.
   symlinkSync("bin/python", join(prefix, "python"));
   const copy = await inspectPython(context, path);
@@ -70,12 +83,11 @@ async function copyInstallation(context: BuiltInContext, base: Python): Promise<
     : undefined;
 }
 
-async function createVirtualEnvironment(context: BuiltInContext, base: Python): Promise<JobPython> {
+async function createVirtualEnvironment(context: BuiltInContext, base: Python, prefix: string): Promise<JobPython> {
   context.warning(
     `${base.path} cannot be copied, so the job gets a virtual environment. "pip install --user" and "uv pip install --system" do not install into it.`,
   );
-  const prefix = newJobDirectory(context, "venv");
-  await run(context, base.path, ["-m", "venv", "--without-pip", prefix]);
+  await run(context, base.path, ["-m", "venv", "--clear", "--without-pip", prefix]);
   return { prefix, path: join(prefix, "bin/python"), scripts: join(prefix, "bin") };
 }
 

@@ -53,7 +53,13 @@ const Python = z.object({
 export type Python = z.infer<typeof Python>;
 
 export async function inspectPython(context: BuiltInContext, path: string): Promise<Python | undefined> {
-  const output = await outputOf(context, path, ["-E", "-s", "-c", describeSelf], { cwd: "/" });
+  // With the library of an earlier step's Python, another patch release would report that Python's version.
+  const libraries = context
+    .env()
+    .LD_LIBRARY_PATH?.split(":")
+    .filter((directory) => basename(directory) !== "libpython");
+  const env = { LD_LIBRARY_PATH: libraries?.join(":") };
+  const output = await outputOf(context, path, ["-E", "-s", "-c", describeSelf], { cwd: "/", env });
   return output?.startsWith("{") ? Python.safeParse(JSON.parse(output)).data : undefined;
 }
 

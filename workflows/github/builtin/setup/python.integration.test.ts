@@ -1,6 +1,6 @@
 import { symlinkSync } from "node:fs";
 import { expect, test } from "vitest";
-import { allowSubstitution, shell, TestJob, temporaryDirectory } from "../testing/job.ts";
+import { allowSubstitution, shell, TestJob, temporaryDirectory, writeFiles } from "../testing/job.ts";
 import { printing, TestRegistry } from "../testing/registry.ts";
 import { cpuName } from "../tools/machine.ts";
 import { isRequestedPython, type PythonBuild } from "./python-request.ts";
@@ -50,6 +50,30 @@ print(*{d.name for d in m.distributions()} - {"setuptools"})`;
   expect(job.write({ "check.py": script }).run("python check.py")).toBe(`${outputs["python-path"]} True True\npip`);
   expect(job.run("command -v pip")).toContain(job.env.pythonLocation);
   expect(job.run(`"$pythonLocation/python" -c 'import sys; print(sys.prefix)'`)).toBe(job.env.pythonLocation);
+});
+
+test("cache: poetry selects the job's Python for each project, and a hit restores a working environment", {
+  timeout: 60_000,
+}, async () => {
+  const poetry = `#!/bin/sh
+    case "$*" in
+      "config virtualenvs.path") echo ~/environments ;;
+      "config virtualenvs.in-project") echo true ;;
+      "env use "*) [ -d .venv ] || "$3" -m venv --without-pip .venv ;;
+    esac`;
+  const PATH = writeFiles(temporaryDirectory(), { poetry });
+  symlinkSync(shell("/", "python3 -c 'import sys; print(sys.executable)'", process.env), `${PATH}/python3`);
+  const env = { PATH, PIP_INDEX_URL: "none", RUNNER_CACHE: temporaryDirectory() };
+  for (const hit of ["false", "true"]) {
+    const job = new TestJob(env).write({ "app/poetry.lock": "" });
+    const step = await job.uses("actions/setup-python@v5", { cache: "poetry" });
+    expect(step.outputs["cache-hit"]).toBe(hit);
+    if (hit === "false") job.run("cd app/.venv/lib/*/site-packages; : > dependency.py");
+    expect(job.run("app/.venv/bin/python -c 'import dependency, sys; print(sys.base_prefix)'")).toBe(
+      job.env.pythonLocation,
+    );
+    await step.post();
+  }
 });
 
 const setupUv = "astral-sh/setup-uv@v6";
@@ -112,3 +136,28 @@ test("setup-uv sets the Python version, and activates an environment on request"
   );
   expect(outputs.venv).toBe(venv);
 });
+
+test("if the newest match does not run, a range gets an earlier version with a warning, and latest fails", async () => {
+  const registry = await TestRegistry.start();
+  publishUv(registry, "0.9.1");
+  registry.publishWheel(`uv-0.9.2-py3-none-manylinux_2_17_${cpuName()}.whl`, {
+    "uv-0.9.2.data/scripts/uv": "#!/bin/sh\necho no libatomic >&2; exit 127",
+  });
+  await expect(registry.job().uses(setupUv, { version: "latest" })).rejects.toThrow("(no libatomic)");
+  const { warnings } = await registry.job().uses(setupUv, { version: "0.9.x" });
+  expect(warnings).toEqual([expect.stringMatching(/^could not install uv 0.9.2.*The job uses 0.9.1/)]);
+});
+
+test.each([
+  ["v4", "refs/heads/main", undefined, false],
+  ["v10", "refs/heads/main", "3.1", true],
+  ["v10", "refs/tags/1.0", "3.1", false],
+])(
+  "setup-uv@%s on %s reads the Python %s from .tool-versions, and caches: %s",
+  async (ref, GITHUB_REF, ...expected) => {
+    const job = (await TestRegistry.start()).job({ uv: printing("uv 0.9.1") }, { GITHUB_REF });
+    job.write({ ".tool-versions": "uv 0.9.1\npython 3.1" });
+    const { outputs } = await job.uses(`astral-sh/setup-uv@${ref}`, { "version-file": ".tool-versions" });
+    expect([job.env.UV_PYTHON, "cache-key" in outputs]).toEqual(expected);
+  },
+);

@@ -3,19 +3,14 @@ import { join } from "node:path";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { savePending } from "../cache/cache.ts";
-import { cacheDependencies } from "../cache/dependencies.ts";
+import { namesIn } from "../files.ts";
 import { booleanInput, choiceInput } from "../inputs.ts";
 import { run } from "../programs.ts";
 import { requestedVersion, selectTool } from "../tools/select.ts";
+import { pythonCaches } from "./python-caches.ts";
 import { createJobPython, type JobPython } from "./python-copy.ts";
 import { findPythons, pythonReleases } from "./python-installations.ts";
 import { describePython, isRequestedPython } from "./python-request.ts";
-
-const dependencyCaches = {
-  pip: { directory: ".cache/pip", files: ["**/requirements.txt", "**/pyproject.toml"] },
-  pipenv: { directory: ".cache/pipenv", files: ["**/Pipfile.lock"] },
-  poetry: { directory: ".cache/pypoetry/cache", files: ["**/poetry.lock"] },
-};
 
 export const setupPython: BuiltInAction = {
   async main(context) {
@@ -26,7 +21,7 @@ export const setupPython: BuiltInAction = {
     };
     const installed = await findPythons(context);
     const versions = requestedVersion(context, "python", { defaultFiles: [".python-version"] }).split(/\s*\n\s*/);
-    let version = "";
+    let selected = { version: "", path: "" };
     // With several versions, the last one becomes the default.
     for (const written of versions) {
       const requested = options.freeThreaded && written === "" ? "3" : written;
@@ -43,14 +38,12 @@ export const setupPython: BuiltInAction = {
       const python = await createJobPython(context, base);
       await installRequestedPip(context, python);
       if (booleanInput(context, "update-environment", true)) activate(context, python);
-      version = base.implementation === "PyPy" ? `pypy${base.version}-${base.release}` : base.version;
-      context.setOutput("python-version", version + (base.isFreeThreaded ? "t" : ""));
-      context.setOutput("python-path", python.path);
+      const version = base.implementation === "PyPy" ? `pypy${base.version}-${base.release}` : base.version;
+      selected = { version: version + (base.isFreeThreaded ? "t" : ""), path: python.path };
     }
-    if (manager === "") return;
-    const { directory, files } = dependencyCaches[manager];
-    const directories = [join(context.directories.home, directory)];
-    await cacheDependencies(context, { name: `${manager}-${version}`, directories, files, requiresFiles: true });
+    context.setOutput("python-version", selected.version);
+    context.setOutput("python-path", selected.path);
+    if (manager !== "") await pythonCaches[manager](context, selected);
   },
   ...savePending,
   hasTrustedOutputs: true,
@@ -71,5 +64,10 @@ function activate(context: BuiltInContext, { prefix, scripts }: JobPython): void
   for (const directory of new Set(directories)) context.addPath(directory);
   for (const name of ["pythonLocation", "Python_ROOT_DIR", "Python2_ROOT_DIR", "Python3_ROOT_DIR"]) {
     context.exportVariable(name, prefix);
+  }
+  // Without these variables, a program that embeds Python would build and run with the machine's version.
+  for (const [name, path] of Object.entries({ PKG_CONFIG_PATH: "lib/pkgconfig", LD_LIBRARY_PATH: "libpython" })) {
+    if (namesIn(join(prefix, path)).length > 0)
+      context.exportVariable(name, [join(prefix, path), context.env()[name]].filter(Boolean).join(":"));
   }
 }

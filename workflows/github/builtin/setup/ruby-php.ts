@@ -1,10 +1,11 @@
 /** `ruby/setup-ruby` and `shivammathur/setup-php`, which select a version that is installed. */
 import { dirname, join } from "node:path";
-import type { BuiltInAction } from "../../runner/built-in.ts";
+import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
+import { StepError } from "../../runner/step-error.ts";
 import { savePending } from "../cache/cache.ts";
 import { cacheDependencies } from "../cache/dependencies.ts";
-import { isFile } from "../files.ts";
-import { isInputTrue, resolvePath } from "../inputs.ts";
+import { isFile, writeText } from "../files.ts";
+import { exportDefaults, isInputTrue, resolvePath } from "../inputs.ts";
 import { run } from "../programs.ts";
 import { addPrograms, findInstalled, siblings } from "../tools/machine.ts";
 import { readProjectFile, requestedVersion, selectTool } from "../tools/select.ts";
@@ -37,29 +38,70 @@ export const setupRuby: BuiltInAction = {
       ...siblings(ruby.path, ["gem", "bundle", "bundler", "rake", "irb", "erb", "rdoc"]),
     });
     context.setOutput("ruby-prefix", dirname(dirname(ruby.path)));
-    const gemfile = resolvePath(context, context.env().BUNDLE_GEMFILE ?? "Gemfile", directory);
-    if (!isInputTrue(context, "bundler-cache") || !isFile(gemfile)) return;
-    const vendor = join(directory, "vendor/bundle");
-    await cacheDependencies(context, {
-      name: `bundler-${ruby.version}`,
-      directories: [vendor],
-      files: [gemfile, `${gemfile}.lock`],
-    });
-    await run(context, "bundle", ["config", "set", "--local", "path", vendor], { cwd: directory });
-    await run(context, "bundle", ["install"], { cwd: directory });
+    const gemrc = resolvePath(context, "~/.gemrc");
+    if (!isFile(gemrc)) writeText(gemrc, "gem: --no-document\n");
+    if (isInputTrue(context, "bundler-cache")) await installGems(context, directory, ruby.version);
   },
   ...savePending,
 };
 
+async function installGems(context: BuiltInContext, cwd: string, rubyVersion: string): Promise<void> {
+  const { BUNDLE_GEMFILE: named, BUNDLE_LOCKFILE } = context.env();
+  const gemfile = (named ? [named] : ["Gemfile", "gems.rb"])
+    .map((file) => resolvePath(context, file, cwd))
+    .find(isFile);
+  if (gemfile === undefined && named)
+    throw new StepError(
+      `BUNDLE_GEMFILE names "${named}", which does not exist. Check the path, and check out the repository first.`,
+    );
+  if (gemfile === undefined) return;
+  const lockfile = resolvePath(
+    context,
+    BUNDLE_LOCKFILE || `${gemfile}.lock`.replace(/\/gems\.rb\.lock$/, "/gems.locked"),
+    cwd,
+  );
+  const bundle = (...args: string[]) => run(context, "bundle", args, { cwd });
+  const vendor = join(cwd, "vendor/bundle");
+  await bundle("config", "set", "--local", "path", vendor);
+  // An outdated lock file must fail the job. Without a lock file, cached gems must not decide the versions.
+  if (isFile(lockfile)) await bundle("config", "set", "--local", "deployment", "true");
+  else await bundle("lock");
+  const name = ["bundler", rubyVersion, context.input("cache-version")].filter(Boolean).join("-");
+  const { key, matched = key } = await cacheDependencies(context, {
+    name,
+    directories: [vendor],
+    files: [gemfile, lockfile],
+  });
+  await bundle("install");
+  if (matched !== key) await bundle("clean");
+}
+
 export const setupPhp: BuiltInAction = {
   async main(context) {
-    const requested = requestedVersion(context, "php", { defaultFiles: [".php-version"] });
+    const composerFiles = ["composer.lock", "composer.json"].map((file) =>
+      join(context.env().COMPOSER_PROJECT_DIR ?? "", file),
+    );
+    const requested = requestedVersion(context, "php", { defaultFiles: [".php-version", ...composerFiles] });
     const php = await selectTool(context, {
       name: "PHP",
-      requested: requested.replace(/^pre-installed$/, ""),
+      // The action ignores the patch version.
+      requested: requested.replace(/^pre-installed$/, "").replace(/^(\d+\.\d+)\.\d+$/, "$1"),
       installed: await findInstalled(context, "php", ["/usr/bin/php7*", "/usr/bin/php8*"]),
     });
-    addPrograms(context, { php: php.path });
+    // Debian adds the version to each name, as in phpize8.2.
+    const programs = ["php", "phpize", "php-config", "phpdbg"].map(
+      (name) => [name, php.path.replace(/php(?=[^/]*$)/, name)] as const,
+    );
+    addPrograms(context, Object.fromEntries(programs.filter(([, path]) => isFile(path))));
+    const settings = join(context.directories.job, "php");
+    writeText(join(settings, "setup.ini"), "date.timezone=UTC\nmemory_limit=-1\n");
+    exportDefaults(context, {
+      // The empty entry stands for the machine's settings.
+      PHP_INI_SCAN_DIR: `${settings}:`,
+      COMPOSER_NO_INTERACTION: "1",
+      COMPOSER_NO_AUDIT: "1",
+      COMPOSER_PROCESS_TIMEOUT: "0",
+    });
     context.setOutput("php-version", php.version);
   },
   hasTrustedOutputs: true,

@@ -6,7 +6,7 @@ import { StepError } from "../../runner/step-error.ts";
 import { machineRustupHome } from "../../runner/system/homes.ts";
 import { createRustupHome } from "../../runner/system/rustup-home.ts";
 import { isDirectory, isInside, readText } from "../files.ts";
-import { booleanInput, choiceInput, listInput } from "../inputs.ts";
+import { booleanInput, choiceInput, exportDefaults, listInput } from "../inputs.ts";
 import { outputOf, run } from "../programs.ts";
 import { findFiles, findInstalled, probe, which } from "../tools/machine.ts";
 import { selectTool, substituteOrFail } from "../tools/select.ts";
@@ -31,14 +31,16 @@ export const dtolnayToolchain: BuiltInAction = {
       new RegExp(`^commit-${key}: ([\\w-]+)`, "m").exec(details)?.[1]?.replaceAll("-", "") ?? "";
     context.setOutput("cachekey", (field("date") + field("hash")).slice(0, 12));
     context.setOutput("name", name ?? toolchain);
-    const defaults = {
+    exportDefaults(context, {
       CARGO_HOME: join(context.directories.home, ".cargo"),
       CARGO_INCREMENTAL: "0",
       CARGO_TERM_COLOR: "always",
-    };
-    for (const [variable, value] of Object.entries(defaults)) {
-      if (context.env()[variable] === undefined) context.exportVariable(variable, value);
-    }
+      // These versions would clone the index from GitHub, or have unreliable HTTP/2.
+      ...(/^rustc 1\.6[89]\./.test(details) && { CARGO_REGISTRIES_CRATES_IO_PROTOCOL: "sparse" }),
+      ...(/^rustc 1\.7[01]\./.test(details) && { CARGO_HTTP_MULTIPLEXING: "false" }),
+    });
+    if (/^rustc 1\.6[67]\./.test(details) && context.env().CARGO_REGISTRIES_CRATES_IO_PROTOCOL === "sparse")
+      context.exportVariable("CARGO_REGISTRIES_CRATES_IO_PROTOCOL", "git");
   },
   hasTrustedOutputs: true,
 };
@@ -50,9 +52,13 @@ export const actionsRsToolchain: BuiltInAction = {
     if (!toolchain) throw new StepError('no Rust toolchain is specified. Set the input "toolchain".');
     const profile = choiceInput(context, "profile", ["default", "minimal", "complete"]);
     const name = await provide(context, readRequest(context, toolchain, profile));
-    if (name === undefined) return;
-    if (booleanInput(context, "default")) await run(context, "rustup", ["default", name]);
-    if (booleanInput(context, "override")) await run(context, "rustup", ["override", "set", name]);
+    if (name && booleanInput(context, "default")) await run(context, "rustup", ["default", name]);
+    if (name && booleanInput(context, "override")) await run(context, "rustup", ["override", "set", name]);
+    for (const program of ["rustc", "cargo", "rustup"]) {
+      const version = (await outputOf(context, program, ["-V"]))?.replace(/^\S+ /, "") ?? "";
+      context.setOutput(program, version);
+      if (program === "rustc") context.setOutput("rustc_hash", /\((\w+) /.exec(version)?.[1] ?? "");
+    }
   },
 };
 

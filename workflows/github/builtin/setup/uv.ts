@@ -5,12 +5,21 @@ import { unzipSync } from "fflate";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { savePending } from "../cache/cache.ts";
 import { cacheDependencies } from "../cache/dependencies.ts";
-import { booleanInput, choiceInput, isInputTrue, listInput, majorVersion, resolvePath } from "../inputs.ts";
+import {
+  booleanInput,
+  choiceInput,
+  exportDefaults,
+  isAtLeast,
+  isInputTrue,
+  listInput,
+  resolvePath,
+} from "../inputs.ts";
 import { run } from "../programs.ts";
 import { addPrograms, checkExecutable, cpuName, findInstalled, isMusl, siblings } from "../tools/machine.ts";
 import { listWheels } from "../tools/pypi.ts";
-import { type Release, requestedVersion, selectTool } from "../tools/select.ts";
+import { type Release, readProjectFile, requestedVersion, selectTool } from "../tools/select.ts";
 import { installOnce } from "../tools/tool-cache.ts";
+import { versionInFile } from "../tools/version-files.ts";
 import { newestFirst } from "../tools/versions.ts";
 import { findPythons, versionedName } from "./python-installations.ts";
 import { isRequestedPython } from "./python-request.ts";
@@ -47,10 +56,14 @@ export const setupUv: BuiltInAction = {
     context.setOutput("uv-version", uv.version);
     context.setOutput("uv-path", join(bin, "uv"));
     context.setOutput("uvx-path", join(bin, "uvx"));
-    await selectPython(context);
+    await selectPython(context, directory);
     await restoreUvCache(context, directory);
     // Version 5 of the action created an environment whenever a Python version was set.
-    const activates = majorVersion(context) === 5 && context.input("python-version") !== "";
+    const activates =
+      context.input("python-version") !== "" &&
+      context.input("activate-environment") === "" &&
+      isAtLeast(context, 5) &&
+      !isAtLeast(context, 6, "no virtual environment is activated");
     if (booleanInput(context, "activate-environment", activates)) await activateEnvironment(context, directory);
   },
   postIf: savePending.postIf,
@@ -90,13 +103,16 @@ function configureToolDirectories(context: BuiltInContext, directory: string): v
     if (context.input(input) !== "")
       context.exportVariable(variable, resolvePath(context, context.input(input), directory));
   }
+  exportDefaults(context, {
+    UV_PYTHON_INSTALL_DIR: resolvePath(context, `${context.env().XDG_DATA_HOME || "~/.local/share"}/uv/python`),
+  });
   const { UV_TOOL_BIN_DIR, XDG_BIN_HOME } = context.env();
   context.addPath(UV_TOOL_BIN_DIR || XDG_BIN_HOME || join(context.directories.home, ".local/bin"));
 }
 
 /** uv downloads the requested Python from GitHub unless it finds one on `PATH`, so an installed interpreter is put there. */
-async function selectPython(context: BuiltInContext): Promise<void> {
-  const requested = context.input("python-version");
+async function selectPython(context: BuiltInContext, directory: string): Promise<void> {
+  const requested = context.input("python-version") || pythonOfVersionFile(context, directory);
   if (requested === "") return;
   context.exportVariable("UV_PYTHON", requested);
   context.setOutput("python-version", requested);
@@ -104,8 +120,24 @@ async function selectPython(context: BuiltInContext): Promise<void> {
   if (python !== undefined) addPrograms(context, { [versionedName(python)]: python.path });
 }
 
+function pythonOfVersionFile(context: BuiltInContext, directory: string): string {
+  const file = resolvePath(context, context.input("version-file"), directory);
+  if (basename(file) !== ".tool-versions" || context.env().UV_PYTHON) return "";
+  const version = readProjectFile(file, (text) => versionInFile("python", basename(file), text));
+  return version && isAtLeast(context, 10, ".tool-versions also selects Python") ? version : "";
+}
+
+function isCacheEnabled(context: BuiltInContext): boolean {
+  const setting = context.input("enable-cache").toLowerCase() || (isAtLeast(context, 5) ? "auto" : "false");
+  const { GITHUB_EVENT_NAME = "", GITHUB_REF = "" } = context.env();
+  // These runs often publish packages or hold secrets, so they must not use files from other runs by default.
+  const isSensitive =
+    GITHUB_REF.startsWith("refs/tags/") || /^(release|workflow_run|pull_request_target)$/.test(GITHUB_EVENT_NAME);
+  return setting === "true" || (setting === "auto" && !isSensitive);
+}
+
 async function restoreUvCache(context: BuiltInContext, directory: string): Promise<void> {
-  const isEnabled = ["", "auto", "true"].includes(context.input("enable-cache").toLowerCase());
+  const isEnabled = isCacheEnabled(context);
   const local = context.input("cache-local-path");
   if (!isEnabled && local === "") return;
   const path = resolvePath(
@@ -117,7 +149,7 @@ async function restoreUvCache(context: BuiltInContext, directory: string): Promi
   if (!isEnabled) return;
   const patterns =
     "cache-dependency-glob" in context.inputs ? listInput(context, "cache-dependency-glob") : dependencyFiles;
-  const key = await cacheDependencies(context, {
+  const { key } = await cacheDependencies(context, {
     name: ["uv", context.input("python-version"), context.input("cache-suffix")].filter(Boolean).join("-"),
     directories: [path],
     files: patterns.map((pattern) =>

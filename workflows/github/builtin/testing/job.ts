@@ -54,10 +54,10 @@ export class TestJob {
 
   constructor(env: Readonly<Record<string, string>> = {}) {
     const root = temporaryDirectory();
-    const [workspace, home] = [join(root, "workspace"), join(root, "home")];
+    const [workspace, home] = [join(root, "work/app/app"), join(root, "home")];
     const job = join(home, ".github");
     const toolCache = env.RUNNER_TOOL_CACHE ?? join(job, "tools");
-    this.directories = { workspace, home, job, temp: join(job, "temp"), toolCache };
+    this.directories = { workspace, root: join(root, "work"), home, job, temp: join(job, "temp"), toolCache };
     for (const directory of [workspace, this.directories.temp]) mkdirSync(directory, { recursive: true });
     this.env = { PATH: "/usr/bin:/bin", HOME: home, RUNNER_NODE: process.execPath, ...offline, ...env };
   }

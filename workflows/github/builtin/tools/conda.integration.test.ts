@@ -74,10 +74,18 @@ describe.runIf(micromamba && process.platform === "linux")(
   "downloads from a conda channel",
   { timeout: 60_000 },
   () => {
-    test("setup-java installs the newest matching OpenJDK with its libraries", async () => {
+    test("setup-java installs the newest matching OpenJDK whose libraries the channel has", async () => {
       const library = { id: "zlib-1.0-0", files: { "lib/libz": "library" } };
       const wanted = jdk("6.0.10", "0", { depends: ["zlib"] });
-      const job = await jobWithChannel([jdk("6.0.9"), wanted, jdk("6.0.11", "0_graalvm"), jdk("7.0.1"), library]);
+      const incomplete = jdk("6.0.10", "1", { build_number: 1, depends: ["absent"] });
+      const job = await jobWithChannel([
+        jdk("6.0.9"),
+        wanted,
+        incomplete,
+        jdk("6.0.11", "0_graalvm"),
+        jdk("7.0.1"),
+        library,
+      ]);
       const { outputs, warnings } = await setupJava(job, "6");
       expect(job.run("java; echo $(< $JAVA_HOME/lib/libz)")).toBe(`6.0.10 0 in ${outputs.path}\nlibrary`);
       expect([outputs.version, warnings]).toEqual(["6.0.10", [expect.stringContaining("uses a JDK from conda-forge")]]);

@@ -88,8 +88,10 @@ export async function probe(
 /** A download can need a newer or different C library than the image has. It must then not enter the tool cache. */
 export async function checkExecutable(context: BuiltInContext, path: string, args?: readonly string[]): Promise<void> {
   if (isFile(path)) chmodSync(path, 0o755);
-  if ((await probe(context, path, args)) === undefined)
-    throw new UnavailableError("the downloaded program does not run on this machine");
+  if ((await probe(context, path, args)) !== undefined) return;
+  const { stderr } = await context.exec(path, args ?? ["--version"], { cwd: "/", capture: true });
+  const cause = stderr.replaceAll(`${path}: `, "").trim().split("\n", 1)[0]?.slice(0, 200);
+  throw new UnavailableError(`the downloaded program does not run on this machine${cause ? ` (${cause})` : ""}`);
 }
 
 /** Returns those of the named programs that are in the same directory as an executable. */

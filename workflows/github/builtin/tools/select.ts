@@ -1,5 +1,5 @@
 /** Chooses a toolchain. A job gets the version that it asked for, or fails, unless it allows substitution. */
-import { basename } from "node:path";
+import { basename, dirname } from "node:path";
 import semver from "semver";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
@@ -7,7 +7,7 @@ import { readText } from "../files.ts";
 import { resolvePath } from "../inputs.ts";
 import type { Installation } from "./machine.ts";
 import { UnavailableError } from "./unavailable-error.ts";
-import { type ToolName, versionInFile } from "./version-files.ts";
+import { type ToolName, versionInFile, voltaParentOf } from "./version-files.ts";
 import { newestFirst, satisfies } from "./versions.ts";
 
 export interface Release<T = Installation> {
@@ -40,6 +40,10 @@ export interface ToolRequest<T extends Installation> {
   readonly advice?: string;
 }
 
+const maxDownloads = 6;
+const maxBuildsOfVersion = 3;
+const maxVoltaParents = 8;
+
 const substitutionVariable = "RUNNER_ALLOW_TOOL_SUBSTITUTION";
 
 /**
@@ -69,7 +73,7 @@ export async function selectTool<T extends Installation>(context: BuiltInContext
   let reason = "it is not installed";
   let { advice = "Install it, or use a Runtime whose image has it." } = request;
   try {
-    if (request.releases !== undefined) return use(await install(await request.releases(), range, request, match));
+    if (request.releases !== undefined) return use(await install(context, await request.releases(), request, match));
   } catch (error) {
     if (!(error instanceof UnavailableError)) throw error;
     reason = error.message;
@@ -79,29 +83,58 @@ export async function selectTool<T extends Installation>(context: BuiltInContext
   const substitute = match ?? installed[0];
   if (substitute === undefined) throw new StepError(`${problem} ${advice}`);
   // Without the registry, nothing shows that an installed version is the latest or the lowest.
-  const isRequested = match !== undefined && request.resolve !== "lowest" && !/^(latest|current|node)/.test(requested);
+  const isRequested = match !== undefined && !wantsLatestOrLowest(request);
   if (!isRequested && !request.isDefault) substituteOrFail(context, problem, describe(substitute), advice);
   else context.warning(`could not check for a newer ${name}: ${reason}. The job uses ${describe(substitute)}.`);
   return use(substitute);
 }
 
-function install<T extends Installation>(
+/** A mirror can list a build before it has the build's files or libraries, so a few earlier builds are also tried. */
+async function install<T extends Installation>(
+  context: BuiltInContext,
   releases: readonly Release<T>[],
-  range: string,
-  { resolve, installed, accepts }: ToolRequest<T>,
+  request: ToolRequest<T>,
   match: T | undefined,
-): Promise<T> | T {
+): Promise<T> {
+  const { name, resolve, installed, accepts } = request;
+  let failure: { readonly version: string; readonly error: UnavailableError } | undefined;
+  for (const release of candidatesOf(releases, request)) {
+    const { version } = release;
+    const isOlder = resolve === "highest" && match !== undefined && semver.gt(match.version, version);
+    const present = isOlder ? match : installed.find((one) => one.version === version && (accepts?.(one) ?? true));
+    try {
+      const tool = present ?? (await release.install());
+      if (failure !== undefined && failure.version !== version)
+        context.warning(
+          `could not install ${name} ${failure.version}: ${failure.error.message}. The job uses ${tool.version}.`,
+        );
+      return tool;
+    } catch (error) {
+      context.signal.throwIfAborted();
+      if (!(error instanceof UnavailableError)) throw error;
+      failure ??= { version, error };
+    }
+  }
+  const advice = "Check the version in the workflow, or use a Runtime whose image has it.";
+  throw failure?.error ?? new UnavailableError("the package registry has no such version for this platform", advice);
+}
+
+function candidatesOf<T extends Installation>(releases: readonly Release<T>[], request: ToolRequest<T>): Release<T>[] {
+  const { requested, range = requested, resolve, isDefault } = request;
   const matching = newestFirst(releases).filter(
     ({ version, tags, matches }) => matches ?? (tags?.includes(range) || satisfies(version, range)),
   );
-  const release = matching.at(resolve === "lowest" ? -1 : 0);
-  if (release === undefined) {
-    const advice = "Check the version in the workflow, or use a Runtime whose image has it.";
-    throw new UnavailableError("the package registry has no such version for this platform", advice);
-  }
-  if (resolve === "highest" && match !== undefined && semver.gt(match.version, release.version)) return match;
-  return installed.find((one) => one.version === release.version && (accepts?.(one) ?? true)) ?? release.install();
+  const versions = [...Map.groupBy(matching, ({ version }) => version).values()];
+  if (resolve === "lowest") versions.reverse();
+  const allowed = wantsLatestOrLowest(request) && !isDefault ? versions.slice(0, 1) : versions;
+  return allowed.flatMap((builds) => builds.slice(0, maxBuildsOfVersion)).slice(0, maxDownloads);
 }
+
+const wantsLatestOrLowest = ({
+  resolve,
+  requested,
+}: Pick<ToolRequest<Installation>, "resolve" | "requested">): boolean =>
+  resolve === "lowest" || /^(latest|current|node)/.test(requested);
 
 function checkArchitecture(context: BuiltInContext, name: string): void {
   const requested = context.input("architecture").toLowerCase();
@@ -118,12 +151,24 @@ function checkArchitecture(context: BuiltInContext, name: string): void {
 export function requestedVersion(
   context: BuiltInContext,
   tool: ToolName,
-  { input = `${tool}-version`, defaultFiles = [] as readonly string[], directory = context.directories.workspace } = {},
+  {
+    input = `${tool}-version`,
+    defaultFiles = [] as readonly string[],
+    directory = context.directories.workspace,
+    readsToolchain = true,
+    prefersFile = false,
+  } = {},
 ): string {
-  if (context.input(input) !== "") return context.input(input);
   const named = context.input(`${input}-file`);
-  const read = (file: string) =>
-    readProjectFile(resolvePath(context, file, directory), (text) => versionInFile(tool, basename(file), text));
+  if (context.input(input) !== "" && !(prefersFile && named !== "")) return context.input(input);
+  const readPath = (path: string, depth: number): string | undefined =>
+    readProjectFile(path, (text) => {
+      const parent =
+        tool === "node" && path.endsWith(".json") && depth < maxVoltaParents ? voltaParentOf(text) : undefined;
+      const own = versionInFile(tool, basename(path), text, readsToolchain);
+      return own ?? (parent && readPath(resolvePath(context, parent, dirname(path)), depth + 1));
+    });
+  const read = (file: string) => readPath(resolvePath(context, file, directory), 0);
   if (named === "") return defaultFiles.values().map(read).find(Boolean) ?? "";
   if (readText(resolvePath(context, named, directory)) === undefined) {
     throw new StepError(

@@ -8,17 +8,23 @@ const pluginNames: Partial<Record<ToolName, string>> = { node: "node(?:js)?", go
 
 /**
  * Returns undefined if the file does not specify a version. A `.python-version` file can specify several, one on each line.
+ * @param readsToolchain whether the `toolchain` line of a `go.mod` takes precedence over its `go` line
  * @throws if a JSON or TOML file is invalid
  */
-export function versionInFile(tool: ToolName, fileName: string, text: string): string | undefined {
+export function versionInFile(
+  tool: ToolName,
+  fileName: string,
+  text: string,
+  readsToolchain = true,
+): string | undefined {
   const line = (pattern: string) => new RegExp(pattern, "m").exec(text)?.[1]?.trim();
-  if (fileName.endsWith(".json")) return inManifest(tool, JSON.parse(text));
+  if (fileName.endsWith(".json") || fileName === "composer.lock") return inManifest(tool, JSON.parse(text));
   if (fileName.endsWith(".toml") || fileName === "Pipfile" || fileName === "uv.lock") {
     return inToml(tool, parseToml(text));
   }
   if (fileName === ".tool-versions") return line(`^${pluginNames[tool] ?? tool}\\s+v?([^\\s#]+)`);
   if (fileName === ".sdkmanrc") return line("^java\\s*=\\s*(\\d[\\d.]*)");
-  if (/^go\.(mod|work)$/.test(fileName)) return line("^toolchain go(\\S+)") ?? line("^go (\\S+)");
+  if (/^go\.(mod|work)$/.test(fileName)) return (readsToolchain && line("^toolchain go(\\S+)")) || line("^go (\\S+)");
   if (tool === "uv" && fileName.endsWith(".txt")) return uvRequirement(text.split("\n"));
   const lines = text.split("\n").map((entry) => entry.replace(/#.*/, "").trim());
   const versions = lines.filter((entry) => entry !== "");
@@ -34,7 +40,12 @@ export function packageManagerOf(manifest: unknown): { name: string; version: st
   return declared.name && declared.version ? declared : undefined;
 }
 
+/** The file from which a `package.json` inherits its Volta settings. */
+export const voltaParentOf = (text: string): string | undefined => string(JSON.parse(text), "volta", "extends");
+
 function inManifest(tool: ToolName, manifest: unknown): string | undefined {
+  if (tool === "php")
+    return string(manifest, "platform-overrides", "php") ?? string(manifest, "config", "platform", "php");
   const manager = packageManagerOf(manifest);
   if (manager?.name === tool) return manager.version;
   const runtime = list(manifest, "devEngines", "runtime").find((entry) => string(entry, "name") === tool);

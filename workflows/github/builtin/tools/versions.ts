@@ -65,6 +65,10 @@ export const rustMinorAt = (time: number): number => Math.floor((time / dayMs - 
 
 /** Translates `stable 6 months ago` and `stable minus 2 releases`, which `dtolnay/rust-toolchain` accepts. */
 export function rustToolchain(requested: string, now: number): string {
+  // YAML turns an unquoted 1.70 into 1.7, so the action restores the zeros if that version has been released.
+  const minor = Number(/^1\.(\d+)$/.exec(requested)?.[1]);
+  const padded = [minor * 100, minor * 10].find((candidate) => candidate <= rustMinorAt(now));
+  if (padded !== undefined) return `1.${padded}`;
   const releases = /^stable minus (\d+) releases?$/.exec(requested)?.[1];
   if (releases !== undefined) return `1.${rustMinorAt(now) - Number(releases)}`;
   const [, count, unit = ""] = /^stable (\d+) (year|month|week|day)s? ago$/.exec(requested) ?? [];

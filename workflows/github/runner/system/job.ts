@@ -52,6 +52,7 @@ export class Job implements JobFacts {
     this.secrets = secretValues(request.secrets, env);
     this.directories = {
       workspace,
+      root,
       home,
       job,
       temp: `${job}/temp`,
