@@ -138,6 +138,18 @@ test("too many downloads are reported as soon as the size of the matrix is known
   expect(sizeLimitError(plan, {}, () => 205)?.message).toContain("1025 artifacts, but the limit is 1024");
 });
 
+test("a pattern counts the artifacts that a called Workflow declares", () => {
+  const outputs = Object.fromEntries([..."abcde"].map((name) => [name, { from: `jobs.work.artifacts.${name}` }]));
+  const templates = { action: () => undefined, workflow: () => ({ outputs, jobs: { work: job({}) } }) };
+  const compileCalls = (pattern: string) => {
+    const each = { uses: "called", strategy: { matrix: { item: fullMatrix } } };
+    const sum = job({ needs: ["each"], ...downloading({ from: all, pattern, path: "in" }) });
+    return compileWorkflow({ jobs: { each, sum } }, { path: "spec", templates });
+  };
+  expect(compileCalls("a*").ok).toBe(true);
+  expect(compileCalls("*")).toMatchObject({ errors: [{ message: expect.stringContaining("1280 artifacts") }] });
+});
+
 test.each([
   ["an empty list", { a: fullMatrix, b: fullMatrix, c: fullMatrix, d: fullMatrix, item: [] }, []],
   ["an empty include", { include: [] }, []],

@@ -153,7 +153,7 @@ test("any value produces either 1 to 256 instances or an error message", () => {
 
 test("a matrix that cannot be computed says why", () => {
   const value = { kind: "constant" as const, value: "x" };
-  expect(instancesOf("j", { kind: "dynamic", value }, {})).toMatchObject({
+  expect(instancesOf("j", { kind: "dynamic", allowEmpty: false, value }, {})).toMatchObject({
     ok: false,
     message: "a matrix must be a map of lists",
   });

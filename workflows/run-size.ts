@@ -3,8 +3,8 @@ import { boundOf } from "#api/schema.ts";
 import { tooLong } from "#api/validation/rule.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
 import { instancesOf, maxInstances } from "./matrix.ts";
-import { type Compiled, type JobPlan, type MatrixPlan, stepsOf, type WorkflowPlan } from "./plan.ts";
-import { isFromJob } from "./references.ts";
+import { type Compiled, callOf, type JobPlan, type MatrixPlan, stepsOf, type WorkflowPlan } from "./plan.ts";
+import { type ArtifactSource, fitsPattern, isFromJob } from "./references.ts";
 import { stepKind } from "./steps/kinds.ts";
 
 /** The maximum number of steps in one WorkflowRun. It allows the largest matrix of the longest job, and other jobs around it. */
@@ -77,14 +77,18 @@ function tooManySteps({ jobs }: WorkflowPlan, sizes: ReadonlyMap<string, number>
 }
 
 function tooManyDownloads({ jobs }: WorkflowPlan, sizes: ReadonlyMap<string, number>): SizeError | undefined {
+  const countOf = (source: ArtifactSource): number => {
+    if (!isFromJob(source)) return 1;
+    const instances = source.perInstance ? (sizes.get(source.job) ?? 1) : 1;
+    if (!source.isPattern) return instances;
+    // Only a called Workflow declares its artifacts. Other matches are unknown until the producer has finished.
+    const producer = jobs.get(source.job);
+    const declared = (producer && callOf(producer)?.plan?.artifactOutputs?.keys()) ?? [];
+    return instances * [...declared].filter((name) => fitsPattern(name, source.name.text)).length;
+  };
   for (const job of jobs.values()) {
     for (const { name, artifacts } of stepsOf(job)) {
-      let count = 0;
-      for (const reference of artifacts) {
-        if (!isFromJob(reference)) count++;
-        // The matches of a pattern are unknown until the producer has finished.
-        else if (!reference.isPattern) count += reference.perInstance ? (sizes.get(reference.job) ?? 1) : 1;
-      }
+      const count = artifacts.reduce((sum, source) => sum + countOf(source), 0);
       const error = downloadLimitError(`step "${name}" of job "${job.id}"`, count);
       if (error !== undefined) return error;
     }
