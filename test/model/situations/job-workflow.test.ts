@@ -76,7 +76,7 @@ testObservers("job-workflow", {
       ],
     }),
     "a Retry has kept the child"(fields) {
-      if (fields.phase !== "Queued") return undefined;
+      if (fields.phase !== "Queued" || fields.nextAttemptTime !== undefined) return undefined;
       const opened = { runAttempt: 2, attempt: fields.attempt ?? 1, call: { name: "kept", rootAttempt: 2 } };
       const status: JobStatus = { ...fields, phase: "Queued", opened };
       return {
@@ -129,4 +129,5 @@ testObservers("job-workflow", {
     }),
   }),
   sentBy: sentByRetry,
+  impossible: { "a job's own retry creates a new child": /CHILD_FAILED 1; Queued DUE 1; / },
 });

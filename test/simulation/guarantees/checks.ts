@@ -18,7 +18,6 @@ export const guaranteeChecks = {
   "cleanup jobs run": 3,
   "a successful job runs again only for a reason": 4,
   "a Retry from the failed step repeats no earlier step": 4,
-  "a Retry continues the child run of a failed call": 4,
   "a kept result is still valid": 5,
   "nothing of a discarded attempt is visible": 5,
   "rejected, stopped or replaced work does not restart": 6,

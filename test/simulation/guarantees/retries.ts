@@ -87,7 +87,7 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
       (changed.length > 0 && containsGate(world, spec)) ||
       /run\./.test(JSON.stringify([spec.with, spec.if]));
     if (reopened && hasResults && !mayRestart && conditionValue(spec.if, { cancelled: false }) !== false)
-      world.check("a Retry continues the child run of a failed call", call !== undefined, subject, details);
+      world.check("a successful job runs again only for a reason", call !== undefined, subject, details);
     // A job with a condition can be reopened only to be skipped.
     const startsAgain = successors.length > 0 && kept === undefined && (next !== undefined || spec.if === undefined);
     if (retry.fromFailedStep && status.phase === "Failed" && startsAgain) checkKeptSteps(world, job, next);

@@ -53,7 +53,10 @@ export function shutdownRules(report: Report): Rule {
       const isAgain =
         !hasEnded(job.phase) &&
         (job.attempt === undefined || before?.startTime === undefined || job.attempt > (before.attempt ?? 0));
-      if (!isAgain && !jsonEqual(before, job))
+      // `guarantees/retries.ts` checks that a Skip has selected such a job.
+      const isSkipped =
+        job.reason === "SkippedByUser" && before?.reason !== job.reason && job.opened?.runAttempt === status.attempt;
+      if (!isAgain && !isSkipped && !jsonEqual(before, job))
         report("a job that is kept stays as it was", `${subject} job ${id}`, JSON.stringify([before, job]));
     }
   }

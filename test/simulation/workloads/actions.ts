@@ -75,10 +75,11 @@ function randomRetry(dice: Dice, { spec, status }: WorkflowRun): NonNullable<Wor
   const failed = all.filter((id) => status?.jobs?.[id]?.phase === "Failed");
   // Only generated Workflows declare the inputs that a generated Retry sets.
   const hasInputs = "text" in (spec.inputs ?? {});
-  // Aim at jobs that can keep steps, at one instance of a matrix whose other instances did not finish, and at approvals for other inputs.
+  // Aim at jobs that can keep steps or a child run, at one instance of a matrix whose other instances did not finish, and at approvals for other inputs.
   const halfDone = failed.find((id) => status?.jobs?.[id]?.steps?.[0]?.phase === "Succeeded");
   if (halfDone !== undefined && dice.chance(0.7))
     return { nodeFieldSelector: `name=${halfDone}`, fromFailedStep: true };
+  if (failed.some((id) => status?.jobs?.[id]?.workflowRunName) && dice.chance(0.5)) return {};
   const instances = failed.filter((id) => id.includes("."));
   if (instances.length > 0 && dice.chance(0.5)) return { nodeFieldSelector: `name=${dice.pick(instances)}` };
   const isApproved = Object.values(status?.jobs ?? {}).some(

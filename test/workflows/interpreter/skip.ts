@@ -19,7 +19,9 @@ import {
 import { declarationsOf } from "./values.ts";
 
 export const outputNames = (job: JobSpec, called: WorkflowSpec | undefined): string[] =>
-  Object.keys((called ? declarationsOf(called) : job).outputs ?? {});
+  called
+    ? Object.entries(declarationsOf(called).outputs ?? {}).flatMap(([name, { from }]) => (from ? [] : name))
+    : Object.keys(job.outputs ?? {});
 
 /** Returns the state in which the next attempt starts, or undefined if the Skip is rejected. */
 export function applySkip(
