@@ -7,6 +7,7 @@ import { findingErrors } from "#workflows/compile-workflow.ts";
 import { type FieldError, formatErrors } from "#workflows/field-error.ts";
 import { inputValues } from "#workflows/inputs.ts";
 import { type Compiled, callOf, type WorkflowPlan } from "#workflows/plan.ts";
+import { stringConditionMessages } from "#workflows/string-conditions.ts";
 import { artifactWarnings } from "./artifact-warnings.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
 import type { Check } from "./check.ts";
@@ -37,7 +38,7 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
   const contextErrors = await githubContextErrors(object, compiled?.plan, (name) => lookups.workflow(namespace, name));
   if (contextErrors.length > 0) return verdictOf(contextErrors);
   const warnings = compiled === undefined ? [] : await artifactWarnings(compiled.plan, namespace, lookups);
-  return verdictOf(unusedErrors(), [...changedByYaml(object.spec), ...warnings]);
+  return verdictOf(unusedErrors(), [...changedByYaml(object.spec), ...stringConditionMessages({ jobs }), ...warnings]);
 };
 
 /** Every step receives the context, so it must leave space for the step in a Run. */

@@ -52,3 +52,22 @@ test("replacing the Workflow of another repository causes a warning", async () =
     warnings: [expect.stringContaining("replaces a Workflow of one.example/team/shop")],
   });
 });
+
+test.each(["Workflow", "Action", "WorkflowRun"])(
+  "a Python condition on a string causes a warning: %s",
+  async (kind) => {
+    const steps = [{ run: "if ${{ 1 > 2 }}: pass" }];
+    const spec = kind === "Action" ? { steps } : { jobs: { a: { "runs-on": "python", steps } } };
+    const request = {
+      kind,
+      namespace: "default",
+      object: { ...workflow(), spec },
+      requester: { username: "u", groups: [] },
+    };
+    const deps = { lookups: lookups({ mayStart: async () => ({ allowed: true }) }), controller: "c" };
+    expect(await review({ ...request, operation: "CREATE" }, deps)).toMatchObject({
+      kind: "admitted",
+      warnings: [expect.stringContaining('write ${{ 1 > 2 }} == "true"')],
+    });
+  },
+);

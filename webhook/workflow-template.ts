@@ -6,6 +6,7 @@ import { jsonEqual } from "#util/json.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
 import { importedFrom } from "#workflows/dialects.ts";
 import { automaticTrigger } from "#workflows/plain/triggers.ts";
+import { stringConditionMessages } from "#workflows/string-conditions.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
 import { type Check, checkCreatePermission, type Review } from "./check.ts";
 import { usageWarnings } from "./live-templates.ts";
@@ -30,6 +31,7 @@ export const checkWorkflow: Check<Workflow> = async (request, { lookups }) => {
     [],
     [
       ...changedByYaml(spec),
+      ...stringConditionMessages(spec),
       ...repositoryWarnings(request),
       ...(await usageWarnings(spec, request.namespace, lookups)),
     ],
@@ -46,7 +48,10 @@ export const checkAction: Check<Action> = async (request, { lookups }) => {
   if (errors.length > 0) return verdictOf(errors);
   const verdict = await checkScheduledUse(request, lookups);
   if (verdict.kind !== "admitted") return verdict;
-  return verdictOf([], operation === "CREATE" ? changedByYaml(object.spec) : []);
+  return verdictOf(
+    [],
+    [...(operation === "CREATE" ? changedByYaml(object.spec) : []), ...stringConditionMessages(object.spec)],
+  );
 };
 
 /** Returns the compiler errors that a request introduces. Existing errors are ignored. */

@@ -13,6 +13,7 @@ import { formatErrors } from "./field-error.ts";
 import { type RetryPlan, type Shell, type StepPlan, scriptOf } from "./plan.ts";
 import { compileScript } from "./script/compile-script.ts";
 import { type Language, languageOf } from "./script/language.ts";
+import { withWorkingDirectoryInPath } from "./script/python-path.ts";
 
 export interface ChildRunInput {
   readonly owner: WorkflowRun;
@@ -72,8 +73,12 @@ export function childRun(input: ChildRunInput): ChildRunResult {
     return { ok: false, reason: "ExpressionFailed", message: `working-directory: ${directory.message}` };
   const ownEnv = [...(input.ownAbove ?? []), ...step.env.keys()];
   const shared = { maskedSecret: workflowSecrets, ...(ownEnv.length > 0 && { ownEnv }) };
+  const { source } = compiled.script;
+  const importsModules = language === "python" && text.text.includes("import");
   const run = stepRun(input, {
-    source: { inline: withProgram(compiled.script.source, shell, input.language) },
+    source: {
+      inline: withProgram(importsModules ? withWorkingDirectoryInPath(source) : source, shell, input.language),
+    },
     mode: { task: { shared, ...(directory?.value && { workingDir: directory.value }) } },
     ...(inputs.length === 0 ? {} : { artifactInputs: [...inputs] }),
     ...(variables.length === 0 ? {} : { env: variables }),

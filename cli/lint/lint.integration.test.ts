@@ -257,3 +257,9 @@ test.each(["my ci.yaml", "C:\\My Files\\ci.yaml", "a:1:2: b.yaml", "größe 🙂
     expect((await lint({ [file]: workflow })).out).toContain(`${file}:${line}:${column}: warning: Runtime bash`);
   },
 );
+
+test("a Python condition on a string gets a warning that shows the right form", async () => {
+  const step = 'shell: python, run: "if ${{ run.attempt > 1 }}: pass"';
+  const { code, out } = await lint({ "ci.yaml": joined(runtime, workflow.replace("run: make", step)) });
+  expect([code, out]).toEqual([0, expect.stringContaining('write ${{ run.attempt > 1 }} == "true"')]);
+});

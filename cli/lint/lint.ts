@@ -10,6 +10,7 @@ import { compileWorkflow, workflowErrors } from "#workflows/compile-workflow.ts"
 import type { FieldError } from "#workflows/field-error.ts";
 import type { Where } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
+import { stringConditionWarnings } from "#workflows/string-conditions.ts";
 import { unquotedWarnings } from "#workflows/unquoted.ts";
 import { rankOf } from "../manifests/kinds.ts";
 import type { Manifest } from "../manifests/manifest.ts";
@@ -36,7 +37,7 @@ export async function lint(manifests: readonly Manifest[], client: Client): Prom
     errors.push(...problems);
   }
   for (const manifest of sound) errors.push(...together(manifest, sound));
-  const doubts = sound.flatMap((manifest) => doubtful(manifest, sound));
+  const doubts = sound.flatMap((manifest) => doubtful(manifest, sound).map((doubt) => fieldProblem(manifest, doubt)));
   // A rejected object is still defined, so references to it are not reported as missing.
   const warnings = missingReferences(manifests).filter(
     (missing) => !errors.some((error) => error.file === missing.file && error.line === missing.line),
@@ -82,15 +83,16 @@ function together(manifest: Manifest, all: readonly Manifest[]): Problem[] {
 }
 
 /** Finds constructs that are valid, but may not do what the author intended. */
-function doubtful(manifest: Manifest, all: readonly Manifest[]): Problem[] {
+function doubtful(manifest: Manifest, all: readonly Manifest[]): FieldError[] {
   const { resource, object } = manifest;
+  if (resource.kind === actions.kind) return stringConditionWarnings((object as unknown as Action).spec);
   if (resource.kind !== workflows.kind && resource.kind !== workflowRuns.kind) return [];
   const where = whereIn(all, object.metadata.namespace);
   const { jobs } = (object as unknown as WorkflowRun).spec;
   if (jobs === undefined) return [];
   const spec = resource.kind === workflows.kind ? (object as unknown as Workflow).spec : { jobs };
   const compiled = compileWorkflow(spec, where);
-  return compiled.ok ? unquotedWarnings(compiled.plan, where).map((doubt) => fieldProblem(manifest, doubt)) : [];
+  return [...stringConditionWarnings(spec), ...(compiled.ok ? unquotedWarnings(compiled.plan, where) : [])];
 }
 
 function whereIn(all: readonly Manifest[], namespace: string | undefined): Where {

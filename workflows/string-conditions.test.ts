@@ -1,0 +1,39 @@
+import { expect, test } from "vitest";
+import { stringConditionMessages } from "./string-conditions.ts";
+
+const inputs = { publish: { type: "boolean" }, note: {} } as const;
+const warningsOf = (script: string) =>
+  stringConditionMessages({ inputs, steps: [{ run: script.replaceAll("@", "${{ inputs.publish }}") }] });
+
+test.each([
+  "if @:",
+  "elif ready and not (@):",
+  "while @ or a:",
+  "x = 1 if @ else 2",
+  "assert @, 'no'",
+  "bool(@)",
+  "if @ == True:",
+  "publish = @\nif publish: pass",
+  "if ${{ steps.a.outputs.changed }}:",
+  "if (a && !@) {",
+  "const x = @ ? 1 : 2",
+])("%j uses a string as a Boolean", (script) => {
+  expect(warningsOf(script)).toEqual([expect.stringMatching(/^spec.steps\[0\].run: 1:.*\}\} == "true"$/)]);
+});
+
+test.each([
+  'if @ == "true":',
+  'if "true" == @:',
+  "if json.loads(@):",
+  "print(@)",
+  "publish = @\nif publish == 'true': pass",
+  "# if @:",
+  "if ${{ inputs.note }}:",
+  "if ${{ secrets.TOKEN }}:",
+  "if @; then",
+  "if (@); then",
+  "[[ @ == true ]]",
+  "publish=@",
+])("%j causes no warning", (script) => {
+  expect(warningsOf(script)).toEqual([]);
+});
