@@ -9,7 +9,7 @@ const apiService = "v1alpha1.logs.kruntimes.io";
 /** Matches an API server's message for a path that nothing serves. */
 const unserved = /could not find the requested resource|page not found/;
 
-/** Nothing records that a Run printed nothing, so krt cannot distinguish an empty log from a lost log. */
+/** Only workflow steps and other Runs with a workspace or a dedicated Pod store an empty log. */
 export const storedLogAdvice =
   "A log is stored only if the Run printed something and its Runtime has an artifact store. Reading it requires a running Pod of the Runtime.";
 

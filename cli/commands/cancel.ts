@@ -1,10 +1,13 @@
-import { runs } from "#api/resources.ts";
+import { isBatchDone } from "#api/batches.ts";
+import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { cancelFunction, functionInsteadOfRun } from "#sdk/functions/run-handle.ts";
 import { cancelRun, hasEnded } from "#sdk/runs/runs.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
-import { forEachName } from "../cluster/for-each-name.ts";
+import { forEachItem } from "../cluster/for-each-name.ts";
+import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { endOf } from "../cluster/run-end.ts";
+import { CliError } from "../errors.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 
 interface Flags extends ClusterFlags {
@@ -15,31 +18,49 @@ interface Flags extends ClusterFlags {
 export const addCancel: AddCommand = (parent, env, end) => {
   const command = parent
     .command("cancel")
-    .summary("cancel Runs")
+    .summary("cancel Runs and Batches")
     .description(
       "Cancels Runs. A pending Run never starts, and a running Run is stopped. You cannot undo a cancellation. " +
         "If NAME is a Function, it is deleted with all of its revisions.",
     )
-    .argument("<NAME...>", "names of Runs")
+    .argument("<NAME...>", "names of Runs, or batch/NAME")
     .option("--message <text>", "reason for the cancellation, recorded in the Run")
     .action(async (names: string[], flags: Flags) => {
-      const cancelOne = (cluster: ClusterContext) => async (name: string) => {
-        const run = await cancelRun(name, flags.message, cluster).catch(async (error: unknown) =>
-          cancelFunction(await functionInsteadOfRun(name, error, cluster), flags.message, cluster, (text) =>
-            env.err.write(`Warning: ${text}\n`),
-          ),
-        );
-        if (run === undefined) return void env.out.write(`Function ${name} deleted\n`);
-        env.out.write(
-          hasEnded(run)
-            ? `Run ${name} has already finished: it ${endOf(run)}\n`
-            : `Requested cancellation of Run ${name}\n`,
-        );
-        return undefined;
-      };
-      end(await inCluster(flags, env, (cluster) => forEachName(runs, names, cluster, cancelOne(cluster))));
+      const targets = new Set(names.map((text) => bareName(runs, text)));
+      end(
+        await inCluster(flags, env, (cluster) =>
+          forEachItem(targets, cluster, async (text) => void env.out.write(`${await cancel(text, flags, cluster)}\n`)),
+        ),
+      );
     });
   withExamples(withClusterOptions(command), env, "cancel", [
     ["Cancel two Runs and give a reason", 'cancel a b --message "wrong input"'],
   ]);
 };
+
+/** Returns the line that reports the result. */
+async function cancel(name: string, { message }: Flags, cluster: ClusterContext): Promise<string> {
+  const { err, invokedAs } = cluster.env;
+  const warn = (text: string) => err.write(`Warning: ${text}\n`);
+  const batch = bareName(batches, name);
+  if (batch !== name) {
+    if (message !== undefined) warn("a Batch does not record --message");
+    const { changeBatch } = await import("#sdk/batches/batches.ts");
+    const isDone = isBatchDone(await changeBatch(batch, { cancel: true }, cluster));
+    return `Batch ${batch} ${isDone ? "has already ended" : "is being cancelled"}`;
+  }
+  if (name.includes("/")) {
+    const flow = bareName(workflowRuns, name);
+    throw new CliError(`cannot cancel "${name}", because it is not a Run or a Batch`, {
+      advice:
+        flow === name
+          ? `To delete an object, run \`${invokedAs} delete KIND/NAME\`.`
+          : `To stop it, run \`${invokedAs} workflow stop ${flow}\`.`,
+    });
+  }
+  const run = await cancelRun(name, message, cluster).catch(async (error: unknown) =>
+    cancelFunction(await functionInsteadOfRun(name, error, cluster), message, cluster, warn),
+  );
+  if (run === undefined) return `Function ${name} deleted`;
+  return hasEnded(run) ? `Run ${name} has already finished: it ${endOf(run)}` : `Requested cancellation of Run ${name}`;
+}

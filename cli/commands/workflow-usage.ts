@@ -1,10 +1,14 @@
+import { isFromArchive } from "#api/archive-api.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { readArchivedFamily } from "#kube/archive-client.ts";
+import { listAll } from "#kube/client.ts";
 import { size } from "#sdk/text.ts";
 import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
 import { formatDuration } from "#util/duration.ts";
-import { inCluster } from "../cluster/context.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { tableLines } from "../output/table.ts";
@@ -16,7 +20,7 @@ export const addWorkflowUsage: AddCommand = (parent, env, end) => {
     .command("usage")
     .summary("show the CPU time and peak memory of each step")
     .description(
-      "Shows the CPU time and peak memory of the finished steps of a WorkflowRun, and of the Workflows that it calls.",
+      "Shows the CPU time and peak memory of the finished steps of a WorkflowRun, and of the Workflows that it calls. Batch jobs do not record their usage.",
     )
     .argument("<NAME>", "name of a WorkflowRun")
     .action(async (given: string, flags: ClusterFlags) => {
@@ -25,12 +29,18 @@ export const addWorkflowUsage: AddCommand = (parent, env, end) => {
           forEachName(workflowRuns, [given], cluster, async (name) => {
             const { client, namespace } = cluster;
             const run = await client.of(workflowRuns).get({ name, namespace });
-            const owners = [run, ...(await readUsedRuns(run, cluster)).values()].map(({ metadata }) => metadata.uid);
-            const { items } = await client
-              .of(runs)
-              .list({ namespace, labelSelector: `${labels.workflowRunUID} in (${owners})` });
-            const rows = items.toSorted((a, b) => orderOf(a).localeCompare(orderOf(b))).map(rowOf);
+            const owners = [run, ...(await readUsedRuns(run, cluster)).values()];
+            const steps = isFromArchive(run)
+              ? (await readArchivedFamily(client, run.metadata)).runs
+              : await listSteps(owners, cluster);
+            const rows = steps.toSorted((a, b) => orderOf(a).localeCompare(orderOf(b))).map(rowOf);
             env.out.write(`${tableLines(["JOB", "STEP", "CPU TIME", "PEAK MEMORY", "RUN"], rows).join("\n")}\n`);
+            for (const note of omissions(owners, steps)) env.err.write(`krt: ${note}\n`);
+            const earlier = run.status?.restoredFrom?.uid;
+            if (earlier !== undefined)
+              env.err.write(
+                `krt: for the archived attempts, run \`${env.invokedAs} workflow usage ${earlier} -n ${namespace}\`\n`,
+              );
             return undefined;
           }),
         ),
@@ -40,6 +50,32 @@ export const addWorkflowUsage: AddCommand = (parent, env, end) => {
     ["Find the step that needs the most memory", "workflow usage ci-x7k2p"],
   ]);
 };
+
+async function listSteps(owners: readonly WorkflowRun[], { client, namespace }: ClusterContext): Promise<Run[]> {
+  const steps: Run[] = [];
+  // A selector for hundreds of called runs would exceed the length of a URL.
+  for (let at = 0; at < owners.length; at += 50) {
+    const labelSelector = `${labels.workflowRunUID} in (${owners.slice(at, at + 50).map(({ metadata }) => metadata.uid)})`;
+    steps.push(...(await listAll(client.of(runs), { namespace, labelSelector })).items);
+  }
+  return steps;
+}
+
+/** Describes the jobs whose usage is missing from the table. */
+function omissions(owners: readonly WorkflowRun[], steps: readonly Run[]): string[] {
+  const found = new Set([...owners, ...steps].map(({ metadata }) => metadata.name));
+  const isMissing = (name: string | undefined) => name !== undefined && !found.has(name);
+  const notes = owners
+    .flatMap(({ status }) => Object.entries(status?.jobs ?? {}))
+    .flatMap(([key, job]) => {
+      const [id] = key.split(".");
+      if (job.batchName !== undefined) return `job ${id} is not shown, because a Batch does not record its usage`;
+      const all = job.steps?.flatMap((step) => [step, ...(step.steps ?? [])]) ?? [];
+      const isIncomplete = [job.workflowRunName, ...all.map(({ runName }) => runName)].some(isMissing);
+      return isIncomplete ? `some steps of job ${id} are not shown, because their Runs were not found` : [];
+    });
+  return [...new Set(notes)];
+}
 
 const orderOf = ({ metadata, status }: Run) => `${metadata.labels?.[labels.job]} ${status?.startTime}`;
 

@@ -93,6 +93,13 @@ test("krt batch results --follow fails unless the Batch succeeds, and reports th
   expect(await krt(["batch", "results", "cancelled"])).toMatchObject({ code: 0, err });
 });
 
+test("krt cancel cancels a Batch, and names the command for a WorkflowRun", async () => {
+  await krt(["map", "-d", "--name", "slow", "sleep"], "300");
+  expect(await krt(["cancel", "batch/slow"])).toMatchObject({ code: 0, out: "Batch slow is being cancelled\n" });
+  expect((await krt(["batch", "results", "slow", "--follow"])).err).toContain("1 did not finish");
+  expect((await krt(["cancel", "wfr/ci"])).err).toContain("krt workflow stop ci");
+});
+
 test("krt map --expand replaces placeholders as GNU parallel does", async () => {
   // The output of GNU parallel 20221122 for the same command.
   const lines = [

@@ -102,7 +102,9 @@ export class AttemptLog {
 
   /** Ends a program's log. For a Run with `shared`, it first adds the summary. */
   async end(run: Run, { summary }: RunLayout): Promise<void> {
-    const { files } = this.#deps;
+    const { files, keeper } = this.#deps;
+    // The logs of Runs that share a workspace are read together, so an empty log must not look like a lost log.
+    if (run.spec.workspace !== undefined) keeper?.keepEvenIfEmpty(run.metadata.uid);
     await this.#log?.end(
       sharesIn(run) ? await files.readFile(summary, maxSummaryBytes).catch(() => undefined) : undefined,
     );

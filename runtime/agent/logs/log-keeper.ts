@@ -30,6 +30,8 @@ export class LogKeeper {
   readonly #deps: KeeperDeps;
   readonly #uploads = new Semaphore(uploads);
   readonly #inFlight = new Set<Promise<void>>();
+  /** The UIDs of the Runs whose log is stored even if it is empty. */
+  readonly #required = new Set<string>();
   #isSpoolFailing = false;
 
   constructor(deps: KeeperDeps) {
@@ -41,7 +43,8 @@ export class LogKeeper {
     if (first === undefined) return;
     const { spool, logger, keepsEmpty } = this.#deps;
     const target = { runUid: first.run, attempt: first.attempt };
-    if ("last" in first && !spool.has(target) && !keepsEmpty) return; // the attempt printed nothing
+    const printedNothing = "last" in first && !spool.has(target);
+    if (printedNothing && !keepsEmpty && !this.#required.has(first.run)) return;
     try {
       spool.append(target, Buffer.concat(lines));
       this.#isSpoolFailing = false;
@@ -53,8 +56,14 @@ export class LogKeeper {
     }
   };
 
+  /** Makes `keep` store the log of a Run's current attempt even if it is empty. */
+  keepEvenIfEmpty(runUid: string): void {
+    this.#required.add(runUid);
+  }
+
   /** Stores the log of a finished attempt in the background. */
   keep(target: LogTarget, signal: AbortSignal): void {
+    this.#required.delete(target.runUid);
     if (!this.#deps.spool.has(target)) return;
     const work = this.#store(target, signal)
       .catch((error: unknown) =>

@@ -32,7 +32,8 @@ beforeAll(async () => {
   await cluster.create(persistentVolumeClaims, claim);
   await cluster.create(runtimes, bashRuntime());
   await Promise.all([createRelease(cluster), pythonDependencies()]);
-  const jobs = { each: { "runs-on": "bash", batch: { items: '["x"]', run: 'echo "item $1"' } } };
+  const quiet = { "runs-on": "bash", steps: [{ name: "silent", run: "true" }] };
+  const jobs = { quiet, each: { "runs-on": "bash", batch: { items: '["x"]', run: 'echo "item $1"' } } };
   await cluster.create(workflowRuns, { metadata: { name: "items", namespace }, spec: { jobs } });
   batchName = (await cluster.until(workflowRuns, "items", isArchived)).status?.jobs?.each?.batchName ?? "";
   await leaveCluster(cluster, "items");
@@ -82,6 +83,17 @@ test("krt finds and shows archived runs", async () => {
   expect(output).toContain("the archived run nightly");
   expect(await readFile(file, "utf8").catch(() => output)).toBe("built for a=b,c\n");
   expect(await krt("workflow", "get", "other")).toContain('WorkflowRun "other" not found');
+});
+
+test("krt workflow usage shows archived steps, and names the batch job that it omits", async () => {
+  expect(await krt("workflow", "usage", "items")).toMatch(
+    /^quiet +silent .*\n(.*\n)?krt: job each is not shown.*Batch.*\n$/m,
+  );
+});
+
+test("a step that printed nothing is not reported as a missing log after its Pod is deleted", async () => {
+  const result = await krtHere(cluster.cluster.kubeconfig, ["logs", "workflowrun/items"]);
+  expect(result).toMatchObject({ code: 0, err: expect.not.stringContaining("no stored log") });
 });
 
 test.each(["TypeScript", "sync Python"] as const)("%s uses the archive on both routes", async (sdk) => {
