@@ -3,6 +3,7 @@ import type { RunSpec } from "#api/kinds/run.ts";
 import { type CodeReader, FunctionCodeError, isRepository, specOfCode } from "#sdk/functions/code.ts";
 import { deployFunction } from "#sdk/functions/deploy.ts";
 import { hasScaling, type Scaling } from "#sdk/functions/scaling.ts";
+import { findGateway } from "#sdk/gateway/address.ts";
 import { sourceOf } from "#sdk/source/source.ts";
 import { uploadThroughApi } from "#sdk/source/upload.ts";
 import { size } from "#sdk/text.ts";
@@ -48,7 +49,7 @@ export const addDeploy: AddCommand = (parent, env, end) => {
     .argument("<FILE|DIR|URL>", "file, folder or Git repository that contains the handler")
     .option(
       "--handler <function>",
-      "function to call, as FUNCTION or FILE.FUNCTION; the default file of a folder is main, index, handler or app",
+      "function to call, as FUNCTION, FILE.FUNCTION or FILE:FUNCTION; the default file of a folder is main, index, handler, app or Django's wsgi",
       "handle",
     )
     .option("--name <name>", "name of the deployed function (default: the name of the file, folder or repository)")
@@ -84,7 +85,7 @@ export const addDeploy: AddCommand = (parent, env, end) => {
       "Deploy another handler and set an environment variable",
       "function deploy greet.py --handler hello --env NAME=Ada",
     ],
-    ["Deploy the FastAPI, Flask or Express application in a folder", "function deploy ./shop"],
+    ["Deploy the FastAPI, Flask, Django or Express application in a folder", "function deploy ./shop"],
     ["Deploy a folder with its dependencies on two replicas", "function deploy ./thumbnails --replicas 2"],
     [
       "Deploy a tag of a Git repository, and scale to zero",
@@ -116,6 +117,12 @@ async function deploy(from: string, flags: Flags, cluster: ClusterContext): Prom
   }
   const call = `\`${env.invokedAs} function call ${name}\``;
   env.out.write(`Function ${name} is ready. To call it, run ${call}. For a web application, add --path.\n`);
+  // The function also works without a gateway.
+  const gateway = await findGateway(cluster.client).catch(() => undefined);
+  if (gateway !== undefined)
+    env.out.write(
+      `URL: ${gateway.url.replace(/\/$/, "")}/v1/namespaces/${cluster.namespace}/functions/${name}/http/\n`,
+    );
 }
 
 async function specOf(from: string, flags: Flags, cluster: ClusterContext): Promise<RunSpec> {

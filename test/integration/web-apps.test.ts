@@ -1,7 +1,10 @@
-/** Serves real FastAPI, Flask and Express applications, and applications without a framework, through the gateway. */
+/** Serves real FastAPI, Flask, Django and Express applications, and applications without a framework, through the gateway. */
+import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { readFile, writeFile } from "node:fs/promises";
+import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { Readable } from "node:stream";
+import { promisify } from "node:util";
 import { type Dispatcher, Pool } from "undici";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { gatewayAddress } from "#api/gateway-api.ts";
@@ -20,12 +23,13 @@ import { krtHere } from "./support/krt-in-process.ts";
 const apps = join(import.meta.dirname, "web-apps");
 let server: TestCluster;
 let cluster: Cluster;
+let env: { PATH: string };
 let gateway: Pool;
 let [url, token] = ["", ""];
 
 beforeAll(async () => {
   const pins = join(apps, "requirements.txt");
-  const env = { PATH: `${await cachedPython("web", pins, ["-r", pins])}:${process.env.PATH}` };
+  env = { PATH: `${await cachedPython("web", pins, ["-r", pins])}:${process.env.PATH}` };
   server = await TestCluster.start();
   const { artifactStore: _, ...spec } = bashRuntime({ capacity: { resources: { runs: 16 } } }).spec;
   await server.create(runtimes, { ...bashRuntime(), spec });
@@ -166,6 +170,45 @@ test("Express sends a file, and a redirect to a literal path stays in the applic
   expect((await ask("express", "/file")).text).toBe(await readFile(join(apps, "express/app.cjs"), "utf8"));
   expect((await ask("express", "/literal")).headers.location).toBe(`${prefixOf("express")}/login`);
   expect((await krt("call", "express", "--path", "/literal")).err).toMatch(/302\. It redirects to \S+\/http\/login\n/);
+});
+
+test("Express sends files below the dot directories of kruntimes, but keeps its own protections", async () => {
+  expect((await ask("express", "/dependency")).text).toContain("module.exports");
+  const headers = { "cache-control": "public, max-age=5" };
+  expect(await ask("express", "/temporary?name=report")).toMatchObject({ text: "report", headers });
+  expect((await ask("express", "/temporary?name=.env")).code).toBe(404);
+  expect((await ask("express", "/parent")).code).toBe(403);
+});
+
+test("the body of a GET request arrives, up to the usual limit", async () => {
+  const get = (body: string | Readable) => ask("express", "/", { body, headers: { "content-type": "text/plain" } });
+  expect((await get("red")).text).toBe("red");
+  expect((await get(Readable.from(["r", "ed"]))).text).toBe("red");
+  expect((await get("x".repeat(1024 * 1024 + 1))).code).toBe(413);
+});
+
+test("krt deploys a stock Django project, whose static files work with the manual's settings", async () => {
+  const folder = await folderOf({});
+  await promisify(execFile)("python3", ["-m", "django", "startproject", "mysite", folder], { env });
+  const deployFolder = (name: string, ...flags: string[]) =>
+    krt("deploy", folder, "--name", name, "--runtime", "bash", "--env", `PATH=${env.PATH}`, ...flags);
+  expect((await deployFolder("stock", "--handler", "mysite.asgi:application")).out).toContain(
+    `${url}${prefixOf("stock")}/\n`,
+  );
+  expect((await ask("stock", "/admin/login/")).text).toContain("Django administration");
+
+  const manual = await readFile(join(import.meta.dirname, "../../docs/reference/function-behavior.md"), "utf8");
+  await appendFile(join(folder, "mysite/settings.py"), /^FORCE_SCRIPT_NAME[^`]+/m.exec(manual)?.[0] ?? "");
+  expect(await deployFolder("mysite")).toMatchObject({ code: 0 });
+  const style = "/static/admin/css/base.css";
+  expect((await ask("mysite", "/admin/login/")).text).toContain(`href="${prefixOf("mysite")}${style}"`);
+  expect(await ask("mysite", style)).toMatchObject({ code: 200, text: expect.stringContaining("body {") });
+});
+
+test.each(["%00", "%0A", "%E2%82%AC"])("a namespace with %s is a client error", async (character) => {
+  const path = prefixOf("express").replace(namespace, namespace + character);
+  const { body } = await gateway.request({ method: "GET", path, headers: { authorization: `Bearer ${token}` } });
+  expect(await body.json()).toMatchObject({ code: 400, message: expect.stringContaining("not a valid namespace") });
 });
 
 test("a WebSocket handshake is rejected with advice", async () => {

@@ -5,6 +5,8 @@ import { appCookiePrefix, appHeaders } from "#api/function-api.ts";
 import { framingHeader } from "#api/function-stream.ts";
 import { callIdHeader } from "#api/gateway-api.ts";
 import type { Random } from "#kube/ports.ts";
+import { failure, StatusError } from "#kube/transport.ts";
+import { announcedBytes } from "#process/byte-budget.ts";
 import { addRoute } from "#process/routes.ts";
 import type { AccessControl } from "../access/access.ts";
 import { confineHeaders } from "./confine-headers.ts";
@@ -68,6 +70,28 @@ const appCookies = (header: string): string =>
     .flatMap((cookie) => (cookie.startsWith(appCookiePrefix) ? [cookie.slice(appCookiePrefix.length)] : []))
     .join("; ");
 
+/** Reads the body of a GET, HEAD or TRACE request, which Fastify ignores. */
+async function readUnparsedBody({ raw, routeOptions: { bodyLimit } }: FastifyRequest): Promise<Buffer | null> {
+  if (announcedBytes(raw.headers, bodyLimit) === 0) return null;
+  const chunks: Buffer[] = [];
+  let size = 0;
+  try {
+    for await (const chunk of raw.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+      size += chunk.length;
+      if (size > bodyLimit) break;
+      chunks.push(chunk);
+    }
+  } catch (cause) {
+    throw new StatusError(failure(400, "BadRequest", "the request body is incomplete"), undefined, { cause });
+  }
+  if (size <= bodyLimit) return Buffer.concat(chunks);
+  // The client may not read the response until it has sent the rest.
+  raw.resume();
+  throw new StatusError(
+    failure(413, "RequestEntityTooLarge", `the request body exceeds the limit of ${bodyLimit} bytes`),
+  );
+}
+
 /** Adds the routes that call functions and list the ready functions. */
 export function addFunctionRoutes(gateway: FastifyInstance, deps: FunctionRouteDeps): void {
   const root = "/v1/namespaces/:namespace/functions";
@@ -107,7 +131,7 @@ export function addCallRoutes(
   // Runs before the body is read, so that a user without permission cannot hold a slot by sending the body slowly.
   const onRequest = (request: FastifyRequest) => access.demand(request.requester, "call", functionOf(request));
 
-  function pass(request: FastifyRequest, reply: FastifyReply, path: string): Promise<void> {
+  async function pass(request: FastifyRequest, reply: FastifyReply, path: string): Promise<void> {
     const id = request.headers[callIdHeader] ?? random.uuid();
     const headers: Record<string, string | string[]> = { [callIdHeader]: id };
     for (const [key, value] of Object.entries(request.raw.headersDistinct)) {
@@ -120,7 +144,7 @@ export function addCallRoutes(
     if (host) headers[appHeaders.host] = host;
     if (request.ip) headers[appHeaders.client] = request.ip;
     if (cookie?.includes(appCookiePrefix)) headers[appHeaders.cookie] = appCookies(cookie);
-    const body = request.body instanceof Buffer ? request.body : null;
+    const body = request.body instanceof Buffer ? request.body : await readUnparsedBody(request);
     const responseHeaders: RoutedCall["responseHeaders"] = (given) => ({
       ...(policy?.responseHeaders(given) ?? confineHeaders(given, prefix)),
       [callIdHeader]: id,

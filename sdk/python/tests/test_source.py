@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from kruntimes.code import read_code
 from kruntimes.source import SourceFolderError, async_source_of, pack_folder, source_of
 
 
@@ -74,3 +75,9 @@ def test_a_small_folder_is_inline_and_a_large_folder_is_sent_in_parts(tmp_path: 
     source = asyncio.run(async_source_of(large, send_async))
     assert received == large.archive
     assert source == {"upload": {"digest": f"sha256:{hashlib.sha256(received).hexdigest()}", "sizeBytes": len(received)}}
+
+
+def test_the_handler_of_a_django_project_is_found_or_named_with_a_colon(tmp_path: Path) -> None:
+    write(tmp_path, "manage.py", "shop/wsgi.py", "shop/asgi.py")
+    assert read_code(tmp_path, "handle", None, None, None).handler == "shop.wsgi.handle"
+    assert read_code(tmp_path, "shop.asgi:application", None, None, None).handler == "shop.asgi.application"

@@ -1,5 +1,5 @@
 /** Turns a file, a folder or a Git repository into the spec of a function. */
-import { basename, extname } from "node:path";
+import { basename, dirname, extname } from "node:path";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { specDuration } from "#sdk/durations.ts";
 import type { PackedFolder } from "#sdk/source/pack-folder.ts";
@@ -9,8 +9,8 @@ export interface FunctionCode {
   /** The path of a file or a folder, or the URL of a Git repository. */
   readonly from: string;
   /**
-   * The function to call, as `FUNCTION` or `FILE.FUNCTION`, where `FILE` has no extension. The default function is `handle`. The
-   * default file of a folder is `main`, `index`, `handler` or `app`, and that of a repository is `main`.
+   * The function to call, as `FUNCTION`, `FILE.FUNCTION` or `FILE:FUNCTION`, where `FILE` has no extension. The default function is `handle`. The
+   * default file of a folder is `main`, `index`, `handler`, `app` or Django's `wsgi`. The default file of a repository is `main`.
    */
   readonly handler?: string | undefined;
   /** The Runtime. Default: `python`, `node` or `bash`, depending on the handler's file. A Git repository requires it. */
@@ -82,7 +82,7 @@ export async function specOfCode(code: FunctionCode, reader: CodeReader): Promis
       "Pass the number of replicas in the options, and other fields in a RunSpec.",
     );
   }
-  const dot = handler.lastIndexOf(".");
+  const dot = Math.max(handler.lastIndexOf("."), handler.lastIndexOf(":"));
   const entry = await locate(code, dot < 0 ? undefined : handler.slice(0, dot), reader);
   return {
     runtime: entry.runtime,
@@ -136,7 +136,10 @@ async function locate(
     const source = { inline: contents, inlinePath: file };
     return { module: module ?? basename(file, extname(file)), runtime: runtime ?? detected, source };
   }
-  const found = handlerFile(contents.files, module === undefined ? defaultModules : [module]);
+  const found = handlerFile(
+    contents.files,
+    module === undefined ? [...defaultModules, ...djangoModule(contents.files)] : [module],
+  );
   if (found === undefined) {
     const wanted = module ?? "main, index, handler or app";
     const advice = "Specify the handler as FILE.FUNCTION, for example api.handle for the function handle in api.py.";
@@ -144,6 +147,12 @@ async function locate(
   }
   const chosen = runtime ?? found.runtime;
   return { module: found.module, runtime: chosen, source: await reader.store(contents, chosen) };
+}
+
+/** Returns the WSGI module of a Django project, if there is exactly one. */
+function djangoModule(files: readonly string[]): string[] {
+  const found = files.filter((file) => /^\w+\/wsgi\.py$/.test(file));
+  return files.includes("manage.py") && found.length === 1 ? found.map((file) => `${dirname(file)}.wsgi`) : [];
 }
 
 function handlerFile(files: readonly string[], modules: readonly string[]) {

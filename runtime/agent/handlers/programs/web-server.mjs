@@ -7,6 +7,7 @@ import { createServer, request as httpRequest } from "node:http";
 import { Duplex } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, traceOf } from "./handler.mjs";
+import { sendFileAdapter } from "./web-send-file.mjs";
 
 /** Returns both ends of a connection. Closing one end does not close the other. */
 function socketPair(remoteAddress) {
@@ -49,8 +50,9 @@ async function reading(read, client, server) {
 }
 
 /** @returns {(head: object, body: Buffer) => void} a function that takes each message of the agent */
-export function serve(listeners, { send, fail, memory, maxAnswerBytes }) {
+export function serve(listeners, directory, { send, fail, memory, maxAnswerBytes }) {
   const server = createServer({ maxHeaderSize: 64 * 1024 });
+  const adaptSendFile = sendFileAdapter(directory);
   const channels = new Map();
   const accepting = new WeakMap();
   server.on("request", (request, response) => accepting.get(request.socket)(request, response));
@@ -75,6 +77,7 @@ export function serve(listeners, { send, fail, memory, maxAnswerBytes }) {
       closed = new Promise((resolve) => response.once("close", resolve));
       // Express keeps both properties, as if the application were mounted at the prefix.
       Object.assign(request, { baseUrl: prefix, originalUrl: prefix + request.url });
+      adaptSendFile(response);
       try {
         await Promise.all(listeners.map((listener) => listener(request, response)));
       } catch (error) {

@@ -31,5 +31,5 @@ export async function startApp(directory, file, name, link) {
   if (listeners === undefined) return undefined;
   const { serve } = await import("./web-server.mjs");
   await exported("startup")?.();
-  return { take: serve(listeners, link), stop: async () => exported("shutdown")?.() };
+  return { take: serve(listeners, resolve(directory), link), stop: async () => exported("shutdown")?.() };
 }

@@ -29,7 +29,7 @@ class Code:
 def read_code(
     source: str | os.PathLike[str], handler: str, runtime: str | None, ref: str | None, git_secret: str | None
 ) -> Code:
-    module, _, function = handler.rpartition(".")
+    module, _, function = handler.rpartition(max(".:", key=handler.rfind))
     if isinstance(source, str) and REPOSITORY.match(source):
         if runtime is None:
             raise FunctionCodeError('cannot determine the language of a Git repository; pass runtime=, such as "python"')
@@ -40,7 +40,8 @@ def read_code(
     path = Path(source)
     if path.is_dir():
         folder = pack_folder(os.fspath(path))
-        found, detected = _handler_file(path, folder.files, [module] if module else DEFAULT_MODULES)
+        modules = [module] if module else [*DEFAULT_MODULES, *_django_module(folder.files)]
+        found, detected = _handler_file(path, folder.files, modules)
         return Code(runtime or detected, f"{found}.{function}", folder)
     text = path.read_text(encoding="utf-8-sig")
     if path.suffix not in RUNTIMES:
@@ -64,6 +65,12 @@ def settings_of(
     if env:
         spec["env"] = [{"name": name, "value": value} for name, value in checked_env(env).items()]
     return spec
+
+
+def _django_module(files: Sequence[str]) -> list[str]:
+    """Returns the WSGI module of a Django project, if there is exactly one."""
+    found = [f"{Path(file).parent}.wsgi" for file in files if re.fullmatch(r"\w+/wsgi\.py", file)]
+    return found if "manage.py" in files and len(found) == 1 else []
 
 
 def _handler_file(path: Path, files: Sequence[str], modules: Sequence[str]) -> tuple[str, str]:

@@ -1,3 +1,5 @@
+const { writeFileSync } = require("node:fs");
+const { tmpdir } = require("node:os");
 const { pipeline } = require("node:stream");
 const express = require("express");
 
@@ -19,7 +21,13 @@ app.get("/login", (req, res) => {
   res.redirect(`${req.protocol}://${req.host}${req.baseUrl}/echo/ada`);
 });
 app.get("/literal", (_req, res) => res.redirect("/login"));
-app.get("/file", (_req, res) => res.sendFile(__filename, { dotfiles: "allow" }));
+app.get("/file", (_req, res) => res.sendFile(__filename));
+app.get("/dependency", (_req, res, next) => res.sendFile(require.resolve("express"), (error) => error && next(error)));
+app.get("/temporary", (req, res) => {
+  for (const name of ["report", ".env"]) writeFileSync(`${tmpdir()}/${name}`, name);
+  res.download(`${tmpdir()}/${req.query.name}`, "a.txt", { maxAge: 5000 });
+});
+app.get("/parent", (_req, res) => res.sendFile(`${__dirname}/public/../app.cjs`));
 app.delete("/release", (_req, res) => {
   release?.();
   res.sendStatus(204);
