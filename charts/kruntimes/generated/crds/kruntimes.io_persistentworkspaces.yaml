@@ -41,6 +41,10 @@ spec:
           type: string
           jsonPath: .status.conditions[?(@.type=="InUse")].status
           description: Whether unfinished Runs refer to the workspace.
+        - name: Saved
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Saved")].status
+          description: Whether the files are in the artifact store, so that you can restore them.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
