@@ -1,9 +1,12 @@
 import { beforeEach, expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { workspaceLayout } from "#files/layout.ts";
+import { memoryTrees } from "#files/testing/memory-trees.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import { TokenIssuer } from "#runtime/agent/identity/token-issuer.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import { packSnapshot } from "#runtime/snapshots/pack.ts";
+import { workspaceFiles } from "#runtime/snapshots/transfer.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
@@ -74,16 +77,24 @@ test("a token is renewed despite errors and an agent restart, always masked, and
   expect(issued).toBe(4);
 });
 
-test("a step's token stays outside its workspace, and later steps mask it too", async () => {
+test("later steps also mask a step's token", async () => {
   await submit("one", { durationMs: 10, output: [{ data: "::add-mask::other\njwt-token-1\n" }] }, step);
   await world.untilOver("one");
   expect(printed().at(-1)).toBe("***");
   await submit("two", { durationMs: 10, output: [{ data: "jwt-token-1 jwt-token-2\n" }] }, step);
   await world.untilOver("two");
   expect(printed().at(-1)).toBe("*** ***");
-  const workspace = workspaceLayout(world.files.root, "ws");
-  expect(Object.values(workspace).filter((path) => directory().startsWith(path))).toEqual([]);
-  expect(Buffer.from(await world.files.readFile(workspace.masks, 100)).toString()).toBe("\nother");
+});
+
+test("the archive of a workspace has no token, even if the step is running and has masked its token", async () => {
+  const data = "::add-mask::password\n::add-mask::jwt-token-1\n::add-mask::Bearer jwt-token-1\nBearer jwt-token-1\n";
+  await submit("one", { durationMs: minute, output: [{ data }] }, step);
+  await world.until(() => printed().includes("***"));
+  const { files } = world;
+  const saved = workspaceFiles({ files, trees: memoryTrees(files) }, workspaceLayout(files.root, "ws"));
+  const archive = Buffer.concat(await Array.fromAsync(packSnapshot(saved))).toString();
+  expect(await token()).toBe("jwt-token-1");
+  expect(archive.match(/password|jwt-token/g)).toEqual(["password"]);
 });
 
 test("an output cannot contain the token", async () => {

@@ -64,7 +64,8 @@ export class AttemptLog {
   async #sharedMasks(run: Run): Promise<Partial<RunLogOptions>> {
     const workspace = sharesIn(run);
     if (workspace === undefined) return {};
-    const shared = await sharedMasks(this.#deps, { workspace, ...run.spec.mode?.task?.shared }, this.secrets);
+    const hasToken = (value: string) => this.#tokens.some((token) => value.includes(token));
+    const shared = await sharedMasks(this.#deps, { workspace, ...run.spec.mode?.task?.shared }, this.secrets, hasToken);
     this.#keepShared(shared.secrets);
     this.#maskedSecretValues = shared.secretValues;
     return {

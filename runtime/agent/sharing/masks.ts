@@ -12,11 +12,14 @@ const maxLines = 1024;
  * Returns the additional values to mask in the log of a Run with `shared`. These are the secrets that an earlier Run may have
  * written to a file, and the values that the workspace's Runs have registered. Registered values are stored next to the
  * workspace, so they survive an agent restart and are removed with its files.
+ *
+ * @param hasToken whether a value contains a token of the Run's identity, which must not be saved with the workspace
  */
 export async function sharedMasks(
   { files, references, logger }: AgentDeps,
   { workspace, maskedSecret }: { readonly workspace: string; readonly maskedSecret?: string },
   own: readonly string[],
+  hasToken: (value: string) => boolean,
 ): Promise<Pick<RunLogOptions, "secrets" | "onMasks"> & { readonly secretValues: readonly string[] }> {
   const path = workspaceLayout(files.root, workspace).masks;
   // Most Runs have neither. A program that corrupts the file could just as well print the values in another form.
@@ -33,8 +36,8 @@ export async function sharedMasks(
       const fresh = values.flatMap((value) => value.split(/\r?\n/)).filter((line) => !named.has(line));
       if (fresh.length === 0) return patterns;
       for (const line of fresh) named.add(line);
-      const text = Buffer.from([...named].join("\n"));
-      if (text.length > maxBytes || named.size > maxLines) return undefined;
+      if (Buffer.byteLength([...named].join("\n")) > maxBytes || named.size > maxLines) return undefined;
+      const text = Buffer.from([...named].filter((line) => !hasToken(line)).join("\n"));
       await files
         .writeFile(path, text)
         .catch((error) => logger.warn("could not save the masked values for later Runs", { workspace, error }));

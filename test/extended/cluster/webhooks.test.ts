@@ -173,6 +173,15 @@ describe.runIf(ownCluster)("on Kubernetes", { timeout: 900_000 }, () => {
       .create({ metadata: { name: "box", namespace }, spec: { runtime: "bash", mode: { session: {} }, identity: {} } });
     await k("wait run/box --for=jsonpath={.status.phase}=Ready --timeout=2m");
     expect(await shell.run(`krt -n ${namespace} session exec box -- /tmp/kubectl auth whoami`)).toContain(user);
+
+    const inline = 'handle() { echo "token $(cat $KRUNTIME_IDENTITY_DIR/token)." >&2; /tmp/kubectl auth whoami; }';
+    const handler = { source: { inline, inlinePath: "main.sh" }, mode: { function: { handler: "main.handle" } } };
+    await admin
+      .of(runs)
+      .create({ metadata: { name: "who", namespace }, spec: { runtime: "bash", ...handler, identity: {} } });
+    await k("wait run/who --for=jsonpath={.status.phase}=Ready --timeout=2m");
+    expect(await shell.run(`krt -n ${namespace} function call who '{}'`)).toContain(user);
+    await expect.poll(() => shell.run(`krt -n ${namespace} logs who`), patiently).toContain("token ***.");
   });
 
   test("task page gitea-build", async () => {
