@@ -3,7 +3,13 @@ import { checkDuration } from "#api/validation/duration.ts";
 import { invalid, tooLong } from "#api/validation/rule.ts";
 import { parseDuration } from "#util/duration.ts";
 import { jsonBytes } from "#util/json.ts";
-import { type Condition, compileCondition, compileTemplate, type Template } from "./expressions/compile.ts";
+import {
+  type Condition,
+  compileCondition,
+  compileTemplate,
+  type Expression,
+  type Template,
+} from "./expressions/compile.ts";
 import { evaluateCondition, evaluateExpression, evaluateTemplate } from "./expressions/evaluate.ts";
 import type { Scope } from "./expressions/scopes.ts";
 import { type Shape, valuesOf } from "./expressions/shape.ts";
@@ -13,9 +19,12 @@ import type { WebhookTrigger } from "./plain/triggers.ts";
 
 const dayMs = 86_400_000;
 
-/** The gateway evaluates the triggers of all namespaces, and each reference can read the whole body. */
+/** The gateway evaluates the triggers of all namespaces, and each reference or function call can read the whole body. */
 const maxTriggerBytes = 16_384;
-const maxReferences = 128;
+const maxOperations = 128;
+
+const countOperations = ({ references, source }: Expression): number =>
+  references.size + (source.match(/\w\s*\(/g)?.length ?? 0);
 
 const body: Shape = { ...valuesOf("field"), deep: true };
 const scopeOf = (place: string, contexts: Record<string, Shape>): Scope => ({
@@ -74,8 +83,8 @@ export function compileWebhook(
     ...checkDuration(under(path, "duplicateWindow"), trigger.duplicateWindow, { minMs: 60_000, maxMs: 30 * dayMs }),
   );
   const expressions = [condition?.expression, ...[key, ...inputs.values()].flatMap((each) => each?.expressions)];
-  if (expressions.reduce((sum, each) => sum + (each?.references.size ?? 0), 0) > maxReferences)
-    errors.push(tooLong(path, `the expressions refer to the request more than ${maxReferences} times`, advice));
+  if (expressions.reduce((sum, each) => sum + (each ? countOperations(each) : 0), 0) > maxOperations)
+    errors.push(tooLong(path, `the expressions have more than ${maxOperations} references and function calls`, advice));
   return { condition, key, inputs, declared, duplicateWindowMs: parseDuration(trigger.duplicateWindow ?? "") ?? dayMs };
 }
 
@@ -126,6 +135,11 @@ export function evaluateWebhook(
   for (const [name, template] of plan.inputs) {
     const result = evaluateTemplate(template, request);
     if (!result.ok) return reject(`inputs.${name}`, result.message);
+    if (result.value.includes("\0"))
+      return reject(
+        `inputs.${name}`,
+        "the value contains a NUL character, which a step cannot receive; use toJSON(...)",
+      );
     given.push([name, result.value]);
   }
   const typed = inputValues(plan.declared, Object.fromEntries(given), "the Workflow", "on.webhook.inputs");

@@ -67,6 +67,8 @@ test.each([
   ["more than 20000 values", {}, JSON.stringify(Array(20_000).fill(0))],
   ['body has no "a"', { inputs: { text: "${{ body.a }}" } }, "{}"],
   ['"x" is not a number', { inputs: { count: "${{ body.a }}" } }, '{"a":"x"}'],
+  ["contains a NUL character", { inputs: { text: "${{ body.a }}" } }, '{"a":"\\u0000"}'],
+  ["toJSON would be longer", { if: `${"toJSON(".repeat(24)}body${")".repeat(24)}` }, '"a"'],
   ["join(body.a.*.typo) is empty", { key: "${{ join(body.a.*.typo) }}" }, '{"a":[{"id":1}]}'],
 ])("the sender learns why nothing started: %s", (message, trigger, body) => {
   expect(() => build(trigger, body)).toThrow(message);
@@ -82,6 +84,7 @@ test.each<[string, object]>([
   [".duplicateWindow", { duplicateWindow: "721h" }],
   [".secret", { secret: "a" }],
   ["", { inputs: { text: "${{ body.a }}".repeat(129) } }],
+  ["", { inputs: { text: "${{ toJSON(fromJSON(body.a)) }}".repeat(43) } }],
 ])("admission rejects a mistake in on.webhook%s", (field, trigger) => {
   expect(workflowErrors(specWith(trigger))).toMatchObject([{ path: `spec.on.webhook${field}` }]);
 });

@@ -12,7 +12,7 @@ import { by } from "#process/metrics.ts";
 import { probeRoutes } from "#process/probes.ts";
 import { lingerMs } from "#process/server-limits.ts";
 import { shutdownSignal } from "#process/signals.ts";
-import { type ReceiverDeps, serveReceiver } from "./receiver.ts";
+import { deliveryResults, type ReceiverDeps, serveReceiver } from "./receiver.ts";
 
 function parseFlags(args: readonly string[]) {
   const values = parseStrings("receiver", [...servingFlagNames, "namespace", "workflows", "secrets-dir"], args);
@@ -33,7 +33,8 @@ export async function main(args: readonly string[]): Promise<void> {
   const logger = createLogger("receiver", flags.logLevel);
   const ports = { clock: systemClock, random: systemRandom, logger };
   const signal = shutdownSignal(logger);
-  const results: Record<string, number> = { Started: 0, Duplicate: 0, Skipped: 0 };
+  // Prometheus misses the first increase of a counter that does not start at 0.
+  const results = Object.fromEntries(deliveryResults.map((result) => [result, 0]));
   const deps: ReceiverDeps = {
     ...ports,
     client: createClient(httpTransport({ ...apiAccess(process.env), ...ports, userAgent: "kruntimes-receiver" })),

@@ -17,9 +17,23 @@ import { DeliveryRateLimiter } from "./rate-limiter.ts";
 export interface ReceiverDeps extends Pick<KubeDeps, "client" | "clock" | "logger"> {
   /** Returns the secret of a Workflow, or undefined if the receiver may not start that Workflow. */
   secretOf(namespace: string, workflow: string): Promise<string | undefined>;
-  /** Called with the result of each request, or with the reason of its failure. */
+  /** Called with one of the {@link deliveryResults} for each request. */
   onResult?(result: string): void;
 }
+
+const failureResults: Readonly<Record<number, string>> = {
+  400: "BadRequest",
+  401: "Unauthorized",
+  403: "Forbidden",
+  404: "NotFound",
+  413: "RequestEntityTooLarge",
+  422: "Invalid",
+  429: "TooManyRequests",
+  503: "ServiceUnavailable",
+};
+const failureResult = (status: number): string => failureResults[status] ?? "InternalError";
+
+export const deliveryResults = ["Started", "Duplicate", "Skipped", ...Object.values(failureResults), "InternalError"];
 
 const pathPattern = /^\/v1\/namespaces\/([a-z0-9-]{1,63})\/workflows\/([a-z0-9][a-z0-9.-]{0,252})\/webhook\/?$/;
 
@@ -35,8 +49,10 @@ export function serveReceiver(
     logger: deps.logger,
     routes: { "GET /healthz": () => ({ status: 200, body: "ok\n" }) },
     fallback: createReceiver(deps),
+    onFailure: (status) => deps.onResult?.(failureResult(status)),
     maxBodyBytes: defaultLimits.bodyBytes,
-    bodyBudgetBytes: 32 * defaultLimits.bodyBytes,
+    // The part for small bodies is enough for all connections, so unsigned uploads that never finish cannot use it up.
+    bodyBudgetBytes: 64 * defaultLimits.bodyBytes,
   });
 }
 
@@ -50,8 +66,11 @@ export function createReceiver(deps: ReceiverDeps): (request: RawHttpRequest) =>
     if (method !== "POST" || namespace === undefined || workflow === undefined)
       throw notFound("no route matches; use POST /v1/namespaces/NAMESPACE/workflows/NAME/webhook");
     const secret = (await deps.secretOf(namespace, workflow))?.trim();
-    if (secret === undefined)
-      throw notFound(`the receiver is not set up for Workflow ${namespace}/${workflow}; list it, and add its secret`);
+    if (secret === undefined) {
+      const advice =
+        "add its key to the Secret (webhook-secrets by default), and on Kubernetes list it in the Helm value receiver.namespaces";
+      throw notFound(`the receiver is not set up for Workflow ${namespace}/${workflow}; ${advice}`);
+    }
     if (secret.length < minSecretLength) {
       const message = `the receiver's Secret needs the key "${workflow}" with at least ${minSecretLength} characters`;
       throw new StatusError(failure(503, "ServiceUnavailable", message));
@@ -77,7 +96,7 @@ export function createReceiver(deps: ReceiverDeps): (request: RawHttpRequest) =>
       return { status: statusCodeOf(result), type, body: JSON.stringify(result) };
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
-      deps.onResult?.(error.reason);
+      deps.onResult?.(failureResult(error.code));
       const retryAfter = error.retryAfterSeconds;
       return { status: error.code, type, body: JSON.stringify(error.status), ...(retryAfter && { retryAfter }) };
     }

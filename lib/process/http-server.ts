@@ -44,6 +44,8 @@ export interface ServeOptions {
   readonly routes: Routes;
   /** Handles the requests that match no route. By default, they get a 404. */
   readonly fallback?: (request: RawHttpRequest) => Promise<HttpAnswer>;
+  /** Called with the status code if a body is rejected or a handler throws. */
+  readonly onFailure?: (status: number) => void;
   readonly logger: Logger;
   /** 0 selects a free port. */
   readonly port: number;
@@ -94,8 +96,9 @@ export async function serveHttp(options: ServeOptions): Promise<RetiringServer> 
     answerTo(request, response).then(
       (answer) => send(response, answer, closing),
       (error: unknown) => {
-        if (error instanceof RefusedBody) return send(response, error.answer, true);
         if (response.destroyed) return;
+        options.onFailure?.(error instanceof RefusedBody ? error.answer.status : 500);
+        if (error instanceof RefusedBody) return send(response, error.answer, true);
         logger.error("could not handle a request", { path: clip(request.url ?? "", 200), error });
         send(response, { status: 500, body: "internal error; see the component's log for details\n" }, closing);
       },

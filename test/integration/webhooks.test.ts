@@ -1,6 +1,11 @@
 /** Webhooks on a local cluster, through its gateway and its receiver. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { request as httpsRequest } from "node:https";
+import { createInterface } from "node:readline";
 import { Agent, request } from "undici";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { gatewayAddress } from "#api/gateway-api.ts";
 import { labels } from "#api/labels.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
@@ -8,10 +13,13 @@ import { createReceiver } from "#gateway/webhooks/receiver.ts";
 import { configMaps, secrets } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
+import { systemRandom } from "#kube/system.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ApiRequest, TransportError } from "#kube/transport.ts";
 import { signatureHeader } from "#test/support/signature.ts";
+import { loopbackCertificate } from "#tls/certificate.ts";
 import { bashRuntime, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
+import { componentEntry } from "./support/entry.ts";
 
 const secret = "a-secret-of-enough-length";
 const pathOf = (workflow: string) => `/v1/namespaces/${namespace}/workflows/${workflow}/webhook`;
@@ -73,6 +81,32 @@ test.each([
 ])("the receiver responds with %i: %s", async (code, message, workflow, body, key) => {
   const response = await post("receiver.url", workflow, body, signatureHeader(key, body));
   expect(response).toMatchObject({ code, message: expect.stringContaining(message) });
+});
+
+test("the receiver's process serves TLS, starts only the listed Workflows, and counts every rejection", async () => {
+  const { directory } = cluster;
+  const { cert, key } = loopbackCertificate(Date.now(), systemRandom);
+  for (const [name, text] of Object.entries({ pem: cert + key, hook: secret, manual: secret }))
+    await writeFile(`${directory}/${name}`, text);
+  const flags = `--port=0 --probe-port=0 --namespace=${namespace} --workflows=hook --secrets-dir=. --tls-cert-file=pem --tls-key-file=pem`;
+  const env = { ...process.env, KRUNTIMES_API_SERVER: cluster.cluster.url, KRUNTIMES_TOKEN_FILE: "token" };
+  const [program = "", ...args] = componentEntry();
+  const child = spawn(program, [...args, "receiver", ...flags.split(" ")], { cwd: directory, env });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  const { port, probePort } = JSON.parse((await once(createInterface(child.stderr), "line"))[0]);
+  async function send(workflow: string, body: string, length = body.length): Promise<number> {
+    const headers = { ...signatureHeader(secret, body), "content-length": length };
+    const sent = httpsRequest(`https://127.0.0.1:${port}${pathOf(workflow)}`, { method: "POST", headers, ca: cert });
+    const [response] = await once(sent.end(body), "response");
+    return response.resume().statusCode;
+  }
+
+  expect(await send("hook", '{"name":"TLS"}'.padEnd(2 ** 20))).toBe(201);
+  expect(await send("hook", "", 2 ** 20 + 1)).toBe(413);
+  expect(await send("manual", "{}")).toBe(404);
+  const metrics = await (await request(`http://127.0.0.1:${probePort}/metrics`, { dispatcher })).body.text();
+  for (const [result, count] of Object.entries({ Started: 1, RequestEntityTooLarge: 1, NotFound: 1, Invalid: 0 }))
+    expect(metrics).toContain(`kruntimes_receiver_deliveries_total{result="${result}"} ${count}\n`);
 });
 
 /** Returns a function that sends a delivery to a separate receiver, in which no time passes. */

@@ -73,9 +73,11 @@ export const functions: Map<string, FunctionDefinition> = new Map(
 function bounded(name: string): FunctionDefinition {
   const original = wellKnownFunctions[name] ?? ownFunctions.find((own) => own.name === name);
   if (original === undefined) throw new Error(`the expression engine has no function ${name}`);
+  // A condition can search the JSON of a whole context, which can be longer than any single value.
+  const maxLength = limits.valueLength * (name === "tojson" ? 4 : 1);
   const call: FunctionDefinition["call"] = (...args) => {
-    if (estimate(name, args) > limits.valueLength) {
-      throw new Error(`the result of ${known.get(name)} would be longer than ${limits.valueLength} characters`);
+    if (estimate(name, args) > maxLength) {
+      throw new Error(`the result of ${known.get(name)} would be longer than ${maxLength} characters`);
     }
     const [first, second] = args;
     const found = first && second && searches.get(name)?.(first, second);
@@ -85,7 +87,7 @@ function bounded(name: string): FunctionDefinition {
   return { ...original, call };
 }
 
-/** Returns an upper bound for the length of a function's result, or 0 if it cannot be longer than its input. */
+/** Estimates the length of a function's result. Returns 0 if it cannot be longer than its input. */
 function estimate(name: string, args: readonly data.ExpressionData[]): number {
   const [first, second] = args;
   if (first === undefined) return 0;
@@ -98,7 +100,13 @@ function estimate(name: string, args: readonly data.ExpressionData[]): number {
     const separator = second === undefined ? 1 : second.coerceString().length;
     return first.values().reduce((sum, item) => sum + item.coerceString().length + separator, 0);
   }
-  return 0;
+  return name === "tojson" ? jsonLength(first) : 0;
+}
+
+/** Counts the values and their indentation. Escapes count in the next call, which keeps nested calls from doubling them forever. */
+function jsonLength(value: data.ExpressionData, indent = 0): number {
+  if (!(value instanceof data.Array || value instanceof data.Dictionary)) return indent + value.coerceString().length;
+  return value.values().reduce((sum, item) => sum + jsonLength(item, indent + 2), indent);
 }
 
 /** Like the engine's fromJSON, but preserves members with inherited names such as `constructor`. */
