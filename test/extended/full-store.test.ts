@@ -11,34 +11,46 @@ import { startVersitygw } from "#test/support/s3/versitygw.ts";
 
 const mebibyte = 2 ** 20;
 
-test.runIf(canMount).each([
+const cases = [
   ["its last block", 2 * mebibyte, undefined, 20_000],
   ["its last inode", 40 * mebibyte, 1200, 100],
   ["its space while it receives parts", 10 * mebibyte, undefined, 11 * mebibyte],
   ["its space while it joins parts", 40 * mebibyte, undefined, 11 * mebibyte],
-])("a store that has used %s recovers when its entries are deleted", async (_, volumeBytes, inodes, objectBytes) => {
-  const volume = await mkdtemp(join(tmpdir(), "krt-full-"));
-  mountTmpfs(volume, volumeBytes, inodes);
-  onTestFinished(() => {
-    unmount(volume);
-    return rmdir(volume);
-  });
-  await mkdir(join(volume, "metadata"));
-  await using server = await startVersitygw("127.0.0.1", join(volume, "metadata"), volume);
-  const store = await bucketSubject(server.endpoint).open({ clusterUid: "c", namespace: "n" });
-  const put = (runUid: string, maxBytes: number) =>
-    store.put({ runUid, name: "data" }, Readable.from([Buffer.alloc(maxBytes)]), { maxBytes });
+] as const;
 
-  // Runs keep trying to store their results after the first failure.
-  for (let [index, failures] = [0, 0]; failures < 5; index++) {
-    await put(`run-${index}`, objectBytes).catch((error: unknown) => {
-      expect(error).toBeInstanceOf(StoreUnavailableError);
-      failures++;
+test
+  .runIf(canMount)
+  .each(["artifacts", "saved workspaces"].flatMap((kind) => cases.map((each) => [kind, ...each] as const)))(
+  "a store of %s that has used %s recovers when they are deleted",
+  async (kind, _, volumeBytes, inodes, objectBytes) => {
+    const volume = await mkdtemp(join(tmpdir(), "krt-full-"));
+    mountTmpfs(volume, volumeBytes, inodes);
+    onTestFinished(() => {
+      unmount(volume);
+      return rmdir(volume);
     });
-  }
-  for (const { runUid } of await Array.fromAsync(store.list())) await store.delete(runUid);
+    await mkdir(join(volume, "metadata"));
+    await using server = await startVersitygw("127.0.0.1", join(volume, "metadata"), volume);
+    const store = await bucketSubject(server.endpoint).open({ clusterUid: "c", namespace: "n" });
+    function put(name: string, maxBytes: number) {
+      const content = [Readable.from([Buffer.alloc(maxBytes)]), { maxBytes }] as const;
+      return kind === "artifacts"
+        ? store.put({ runUid: name, name: "data" }, ...content)
+        : store.workspaces.put(name, ...content);
+    }
 
-  const { bfree, blocks } = await statfs(volume);
-  expect(bfree / blocks).toBeGreaterThan(0.95);
-  await expect(put("recovered", mebibyte)).resolves.toMatchObject({ sizeBytes: mebibyte });
-});
+    // Runs keep trying to store their results after the first failure.
+    for (let [index, failures] = [0, 0]; failures < 5; index++) {
+      await put(`run-${index}`, objectBytes).catch((error: unknown) => {
+        expect(error).toBeInstanceOf(StoreUnavailableError);
+        failures++;
+      });
+    }
+    for (const { runUid } of await Array.fromAsync(store.list())) await store.delete(runUid);
+    await store.workspaces.delete((await store.workspaces.list()).map(({ name }) => name));
+
+    const { bfree, blocks } = await statfs(volume);
+    expect(bfree / blocks).toBeGreaterThan(0.95);
+    await expect(put("recovered", mebibyte)).resolves.toMatchObject({ sizeBytes: mebibyte });
+  },
+);

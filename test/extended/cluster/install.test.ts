@@ -21,10 +21,11 @@ let namespace: string;
 /** Runs commands in which `krt` and `kubectl` use the namespace of the Runtimes. */
 const run = (commands: string) => shell.run(commands.replace(/\b(krt|kubectl) /g, `$1 -n ${namespace} `));
 
-async function install(values: object, target = namespace): Promise<void> {
+async function install(values: object, target = namespace): Promise<string> {
   await shell.writeFile("values.json", JSON.stringify(values));
   const output = await shell.run(`scripts/install.sh "$REGISTRY" -n ${target} --runtimes-values values.json`);
   expect(output).toContain("artifact verified");
+  return output;
 }
 
 const get = (what: string, path: string) =>
@@ -150,7 +151,8 @@ describe.runIf(ownCluster)("a new cluster", () => {
     };
     const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } };
     const egress = { apiServerCIDRs: ["172.30.0.1/32"], allow: [{ ports: [{ port: 53, protocol: "UDP" }] }] };
-    await install({ runtimes: { bash: { affinity, egress }, node: { replicas: 1 } } });
+    const output = await install({ runtimes: { bash: { affinity, egress }, node: { replicas: 1 } } });
+    expect(output).toContain("deleted automatically (retention.maxAge=720h retention.maxObjects=20000)");
     expect(await storeIdentity()).toEqual(before);
     // The scheduler may put both jobs on one Pod.
     for (let round = 0; round < 20 && (await nodesPerWorkflow()) < 2; round++) {
@@ -191,7 +193,8 @@ describe.runIf(ownCluster)("a new cluster", () => {
 
   test("upgrades with Helm 4 keep the credentials, and the replicas that an autoscaler has set", async () => {
     const before = await storeIdentity();
-    await install({ runtimes: { python: { replicas: null } } });
+    // Plain Helm installed the platform without a retention, and an upgrade must not turn it on.
+    expect(await install({ runtimes: { python: { replicas: null } } })).toContain("kept until you delete them");
     await run("kubectl scale runtime python --replicas=0");
     await install({
       runtimes: { python: { rollout: { maxUnavailable: "50%" }, disruptionBudget: { enabled: false } } },
