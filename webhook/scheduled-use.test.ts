@@ -60,3 +60,16 @@ test("adding a webhook requires permission to create WorkflowRuns", async () => 
     message: expect.stringContaining("spec.on.webhook requires permission"),
   });
 });
+
+test("a schedule's input with an expression that is not evaluated is admitted with a warning", async () => {
+  const inputs = { typo: "${{ run.scheduled_date }}", date: "${{ run.scheduled-date }}" };
+  const job = { "runs-on": "bash", steps: [{ run: "true" }] };
+  const { metadata, spec } = workflow("new", job, { schedule: [{ cron: "@daily", inputs }] });
+  const object = { metadata, spec: { ...spec, inputs: { typo: {}, date: {} } } };
+  const request = { operation: "CREATE", kind: "Workflow", namespace: "n", requester: { username: "author" } } as const;
+  const deps = { controller, lookups: lookups({ mayStart: async () => ({ allowed: true }) }) };
+  expect(await review({ ...request, object }, deps)).toMatchObject({
+    kind: "admitted",
+    warnings: [expect.stringContaining("spec.on.schedule[0].inputs.typo: the value is passed as text")],
+  });
+});

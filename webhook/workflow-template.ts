@@ -6,6 +6,7 @@ import { jsonEqual } from "#util/json.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
 import { importedFrom } from "#workflows/dialects.ts";
 import { automaticTrigger } from "#workflows/plain/triggers.ts";
+import { scheduleWarnings } from "#workflows/scheduled-run.ts";
 import { stringConditionMessages } from "#workflows/string-conditions.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
 import { type Check, checkCreatePermission, type Review } from "./check.ts";
@@ -32,6 +33,7 @@ export const checkWorkflow: Check<Workflow> = async (request, { lookups }) => {
     [
       ...changedByYaml(spec),
       ...stringConditionMessages(spec),
+      ...scheduleWarnings(spec),
       ...repositoryWarnings(request),
       ...(await usageWarnings(spec, request.namespace, lookups)),
     ],

@@ -6,8 +6,8 @@ import { localTime } from "./schedule.ts";
 const jobs = { a: { "runs-on": "bash", steps: [{ run: "true" }] } };
 
 test.each([
-  ["string", "${{ run.name }}"],
-  ["string", "${{ secrets.TOKEN }}"],
+  ["string", "${{ run.scheduled-date }} ${{ run.name }}"],
+  ["string", "${{ run.scheduled-time }} ${{ secrets.TOKEN }}"],
   ["string", "${{ fromJSON(run.scheduled-date) }}"],
   ["number", "${{ run.scheduled-date }}"],
 ] as const)("a schedule cannot give a %s input the value %s", (type, day) => {

@@ -5,15 +5,14 @@ import { isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { isNeededBySchedule } from "#controllers/workflow-schedule/decide.ts";
+import { runTtl } from "#workflows/run-ttl.ts";
 
 const workflowOf = ({ workflows }: Informers, { metadata, spec }: WorkflowRun): Workflow | undefined =>
   spec.workflowRef && workflows.get(`${metadata.namespace}/${spec.workflowRef.name}`);
 
-/** Returns a run's TTL in seconds. A run that never started has no copy of its Workflow, so it uses the current Workflow. */
-export function workflowRunTtl(informers: Informers, run: WorkflowRun): number | undefined {
-  const defaults = run.status?.snapshotRef || ownerOf(run) ? run.status : workflowOf(informers, run)?.spec;
-  return run.spec.ttlSecondsAfterFinished ?? defaults?.ttlSecondsAfterFinished;
-}
+/** Returns a run's TTL in seconds. The TTL of a Workflow does not apply to a called run. */
+export const workflowRunTtl = (informers: Informers, run: WorkflowRun): number | undefined =>
+  runTtl(run, ownerOf(run) ? undefined : workflowOf(informers, run));
 
 /** The results of these WorkflowActions exist only in the run until they are reported. */
 export const hasUnreportedActions = ({ status }: WorkflowRun): boolean => (status?.appliedActions ?? []).length > 0;

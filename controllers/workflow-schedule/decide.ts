@@ -10,6 +10,7 @@ import { replacedAt } from "#api/replaced-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { parseTime } from "#util/time.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
+import { runTtl } from "#workflows/run-ttl.ts";
 import { dueTime } from "#workflows/schedule.ts";
 import {
   type Entry,
@@ -42,7 +43,7 @@ export function decide(entry: Entry, runs: readonly WorkflowRun[], now: number):
   const own = runs.filter((run) => belongsTo(entry.status, run));
   const time = pendingTime(entry, own, now);
   const name = time === undefined ? undefined : runName(entry, time);
-  const expired = expiredRuns(entry.spec, own);
+  const expired = expiredRuns(entry, own);
   const remove = expired.filter((run) => !isEvidence(entry, time, run) && now >= createdAt(run) + minLifetimeMs);
   const decision = { stop: [], remove, isWaiting: remove.length < expired.length };
   if (time === undefined) return decision;
@@ -117,17 +118,20 @@ function blockingRuns(
 }
 
 /** Replaced runs do not count toward a limit, so that they do not push a real failure out of the history. */
-function expiredRuns(spec: Schedule, own: readonly WorkflowRun[]): WorkflowRun[] {
-  const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = spec;
+function expiredRuns({ spec, workflow }: Entry, own: readonly WorkflowRun[]): WorkflowRun[] {
   const newestFirst = own
     .filter((run) => run.metadata.deletionTimestamp === undefined)
     .sort((a, b) => createdAt(b) - createdAt(a) || b.metadata.name.localeCompare(a.metadata.name));
-  const beyond = (phase: string, limit: number) =>
-    newestFirst.filter((run) => run.status?.phase === phase && !wasReplaced(run)).slice(limit);
+  // A default limit must not override a TTL that the user has chosen.
+  const beyond = (phase: string, limit: number | undefined, defaultLimit: number) =>
+    newestFirst
+      .filter((run) => run.status?.phase === phase && !wasReplaced(run))
+      .slice(limit ?? defaultLimit)
+      .filter((run) => limit !== undefined || runTtl(run, workflow) === undefined);
   return [
     ...newestFirst.filter(wasReplaced),
-    ...beyond("Succeeded", successfulJobsHistoryLimit),
-    ...beyond("Failed", failedJobsHistoryLimit),
+    ...beyond("Succeeded", spec.successfulJobsHistoryLimit, 3),
+    ...beyond("Failed", spec.failedJobsHistoryLimit, 1),
   ];
 }
 

@@ -23,11 +23,32 @@ test("a late run has its scheduled time in its inputs, in a called Workflow and 
   expect(run).toMatchObject({ spec: { inputs: { path: "in/2030-03-30" } }, status: { phase: "Failed" } });
   await act(plane, "Retry", run?.metadata.name);
   await plane.wait(5);
-  const called = { status: { displayName: "2030-03-30T17:05:00-07:00", reason: "TimedOut" } };
-  expect((await plane.runs()).filter(({ metadata }) => metadata.ownerReferences)).toMatchObject([called, called]);
+  const called = { status: { displayName: "2030-03-30T17:05:00-07:00", reason: "TimedOut", attempt: 2 } };
+  expect((await plane.runs()).filter(({ metadata }) => metadata.ownerReferences)).toMatchObject([called]);
+});
+
+test("a schedule passes inputs without the scheduled time as text, as release 0.2.0 did", async () => {
+  const plane = await UnattendedPlane.open();
+  const inputs = { a: "${{ github.sha }}", b: "grep '${{'", c: "${{ 1 }}" };
+  await plane.define({ on: { schedule: [{ cron: "1 0 * * *", inputs }] }, inputs: { a: {}, b: {}, c: {} } });
+  await plane.wait(70);
+  expect(await plane.runs()).toMatchObject([{ spec: { inputs }, status: { phase: "Succeeded" } }]);
 });
 
 describe("a Workflow's timeout and TTL", () => {
+  test.each([
+    [{}, 3],
+    [{ failedJobsHistoryLimit: 2 }, 2],
+  ])("the TTL replaces only the default history limits: %j keeps %i runs", async (limits, kept) => {
+    const plane = await UnattendedPlane.open();
+    const schedule = [{ cron: "1-3 0 * * *", ...limits }];
+    await plane.define({ on: { schedule }, timeout: "1s", ttlSecondsAfterFinished: 300 });
+    await plane.wait(300);
+    expect(await plane.names()).toHaveLength(kept);
+    await plane.wait(200);
+    expect(await plane.names()).toEqual([]);
+  });
+
   test("apply unless the run has its own, and later edits do not change them", async () => {
     const plane = await UnattendedPlane.open();
     await plane.define({ timeout: "2s", ttlSecondsAfterFinished: 20 });
