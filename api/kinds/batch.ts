@@ -66,7 +66,7 @@ export const batchWork = {
   ),
   env: run.env,
   // Every chunk has a copy of this list.
-  artifactInputs: { ...run.artifactInputs, maxItems: 32 },
+  artifactInputs: { ...run.artifactInputs, maxItems: 32 } as typeof run.artifactInputs,
   resources: run.resources,
   priority: run.priority,
 };
