@@ -292,3 +292,12 @@ test("step variables coexist with expression variables, which use other names", 
   ]);
   expect(validateCreate("Run", withUid(run))).toEqual([]);
 });
+
+test("only a Python step gets its working directory in sys.path", () => {
+  const sourceIn = (language: ChildRunInput["language"]) => {
+    const result = childRun(inputOf("import helpers", {}, { language }));
+    return result.ok && result.run.spec.source?.inline;
+  };
+  expect(sourceIn("python")).toMatch(/path\.append.*; import helpers$/);
+  expect(sourceIn("node")).toBe("import helpers");
+});

@@ -137,6 +137,11 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
 
 /** The blocks that no test of the guides runs, each with the reason. */
 export const exemptBlocks: readonly (BlockSelector & { readonly reason: string })[] = [
+  {
+    page: "docs/reference/function-behavior.md",
+    contains: "FORCE_SCRIPT_NAME",
+    reason: "test/integration/web-apps.test.ts deploys a project with these settings",
+  },
   { page: "README.md", contains: "npm ci", reason: ".ci/run runs these commands" },
   { page: "README.md", contains: "install.sh", reason: "test/extended/cluster/install.test.ts runs these commands" },
   {
