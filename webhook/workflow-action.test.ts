@@ -105,9 +105,9 @@ test.each<[string, object, Partial<Lookups>, string]>([
   expect((await review({ ...request, object }, { controller, lookups: found })).kind).toBe(verdict);
 });
 
-test.each([
+test.each<[string, Lookups["mayStart"]]>([
   ["admitted", async () => ({ allowed: true })],
-  ["forbidden", async () => ({ allowed: false })],
+  ["forbidden", async () => ({ allowed: false, why: "no role" })],
   ["undecided", () => Promise.reject(new Error("no response"))],
 ])("a Skip is %s, according to the permission to create WorkflowRuns", async (kind, mayStart) => {
   const object = {

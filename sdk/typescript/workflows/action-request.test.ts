@@ -110,6 +110,8 @@ const wanted: Record<(typeof actionFailureReasons)[number], [string, number]> = 
   NothingToResume: ["InvalidArgument", 400],
   ApprovalDenied: ["PermissionDenied", 403],
   NothingToStop: ["InvalidArgument", 400],
+  NothingToSkip: ["InvalidArgument", 400],
+  CannotSkipJob: ["FailedPrecondition", 409],
   NothingToRetry: ["InvalidArgument", 400],
   InvalidNodeFieldSelector: ["InvalidArgument", 400],
   InvalidOutputParameters: ["InvalidArgument", 400],

@@ -41,7 +41,7 @@ export function deciding(decisions: Readonly<Record<string, Decide>>, oracle: Or
         "a Skip records its user and outputs, and lets the run continue":
           event.type !== "SKIP_REQUESTED" ||
           isDeepStrictEqual(
-            [after.skippedBy, after.outputs, after.continued],
+            [after.skippedBy, after.outputs ?? {}, after.continued],
             [field(event, "user"), field(event, "outputs"), true],
           ),
         [`the reason is ${reason}`]: reason === undefined || after.reason === reason,
@@ -65,7 +65,7 @@ function checkReopened({ before, event, after }: Move): string[] {
     "a Retry raises the attempt number, and keeps only the job's place in its matrix": equals(rest, {
       phase: "Waiting",
       attempt: (attempt ?? field(event, "matrixAttempt")) && next,
-      opened: { runAttempt: field(event, "runAttempt"), attempt: next },
+      opened: { runAttempt: field(event, "runAttempt"), attempt: next, call: field(event, "call") },
       matrix,
       former,
     }),

@@ -81,7 +81,7 @@ testObservers("job-workflow", {
       const status: JobStatus = { ...fields, phase: "Queued", opened };
       return {
         seen: jobContextOf(status, child({ ...status, workflowRunName: "kept" }, { phase: "Failed" })),
-        reports: [slotsSeen(status), { type: "DUE", workflowRunName: "kept", startTime: timestamp(now), now }],
+        reports: [slotsSeen(status), { type: "DUE" as const, workflowRunName: "kept", startTime: timestamp(now), now }],
       };
     },
     ...phases(["Running", "Stopping"], jobContextOf, {
