@@ -39,7 +39,15 @@ test("workflows have no settings for job workspaces and no binding details in th
 test("a workspace specifies a Runtime, a mode and a lifetime, but no volume", () => {
   const { spec } = kinds.PersistentWorkspace;
   const { properties = {} } = structural(spec);
-  expect(Object.keys(properties).sort()).toEqual(["cleanupPolicy", "mode", "pod", "runtime", "ttlSecondsAfterUnused"]);
+  expect(Object.keys(properties).sort()).toEqual([
+    "cleanupPolicy",
+    "mode",
+    "pod",
+    "restoreFrom",
+    "runtime",
+    "save",
+    "ttlSecondsAfterUnused",
+  ]);
   expect(JSON.stringify(properties.pod)).not.toMatch(/"volume\w*":/);
 });
 

@@ -11,6 +11,8 @@ import type { RunSpec } from "./kinds/run.ts";
 import type { KubeObject } from "./meta.ts";
 import * as resources from "./resources.ts";
 import { isTerminal } from "./runs.ts";
+import { hasEnded } from "./workflow-phases.ts";
+import { pendingRestore } from "./workspace-save.ts";
 
 /** A column of `kubectl get`. Columns with priority 1 appear only with `-o wide`. */
 export interface Column {
@@ -31,6 +33,8 @@ export interface StoredReferences {
   readonly artifacts?: readonly (Pick<ArtifactRef, "location"> | undefined)[];
   /** The digests of uploads. */
   readonly uploads?: readonly (string | undefined)[];
+  /** The saved workspaces, by the ID of their save or their archive. */
+  readonly saves?: readonly (string | undefined)[];
 }
 
 export interface KindRecord<T extends KubeObject = KubeObject> {
@@ -235,7 +239,9 @@ const persistentWorkspace = defineKind({
   admission: "configurable",
   gatewayVerbs: [],
   inConsole: true,
-  storedReferences: "none",
+  storedReferences: (workspace) => ({
+    saves: [pendingRestore(workspace) ? workspace.spec.restoreFrom?.archive : workspace.status?.save?.request],
+  }),
 });
 
 const sessionSnapshot = defineKind({
@@ -350,6 +356,7 @@ const workflowRun = defineKind({
       ...[spec.inputs, status?.inputs].flatMap(inputArtifacts).map(([, ref]) => ref),
       ...Object.values(status?.jobs ?? {}).flatMap((job) => Object.values(job.artifacts ?? {})),
     ],
+    saves: hasEnded(status?.phase) ? [] : Object.values(status?.jobs ?? {}).map((job) => job.savedFiles),
   }),
 });
 

@@ -55,15 +55,23 @@ export function childWorkspaceName({
   collision = 0,
   opened,
 }: Omit<ChildWorkspaceInput, "job"> & { readonly job: { readonly id: string } }): string {
-  if (opened?.workspace !== undefined && opened.attempt === jobAttempt && collision === 0) return opened.workspace;
+  const kept = keptFiles({ attempt: jobAttempt, collision, ...(opened && { opened }) });
   return jobWorkspaceName({
     workflowRun: owner.metadata.name,
     workflowRunUID: owner.metadata.uid,
     job: job.id,
-    jobAttempt,
-    collision,
+    jobAttempt: kept?.attempt ?? jobAttempt,
+    collision: kept?.collision ?? collision,
   });
 }
+
+/** Returns the earlier attempt whose workspace a job still uses after a Retry from its failed step. */
+export const keptFiles = ({
+  attempt,
+  collision = 0,
+  opened,
+}: Pick<JobStatus, "attempt" | "collision" | "opened">): NonNullable<JobStatus["opened"]>["filesOf"] =>
+  opened?.attempt === attempt && collision === 0 ? opened?.filesOf : undefined;
 
 /** Returns why the workspace of a finished job cannot run more commands, or undefined if it can. */
 export function whyNotReusable(workspace: PersistentWorkspace | undefined): string | undefined {

@@ -269,11 +269,14 @@ export const JobStatus = Type.Object({
           minimum: 1,
         }),
         attempt: Type.Integer({ description: "Number of the job's first attempt after the Retry.", minimum: 1 }),
-        workspace: Type.Optional(
-          Type.String({
-            description: "The earlier workspace in which this attempt continues, if the Retry set `fromFailedStep`.",
-            maxLength: 253,
-          }),
+        filesOf: Type.Optional(
+          Type.Object(
+            {
+              attempt: Type.Integer({ description: "Number of the earlier attempt.", minimum: 1 }),
+              collision: Type.Integer({ description: "The `collision` of the earlier attempt.", minimum: 0 }),
+            },
+            { description: "The earlier attempt whose files this attempt uses, if the Retry set `fromFailedStep`." },
+          ),
         ),
         call: Type.Optional(
           Type.Object(

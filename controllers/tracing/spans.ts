@@ -46,7 +46,7 @@ export function spansOf(
 ): SpanTree[] {
   if (status === undefined) return [];
   const { namespace, name, uid, creationTimestamp = "" } = metadata;
-  const hasKeptSteps = Object.values(status.jobs ?? {}).some(({ opened }) => opened?.workspace !== undefined);
+  const hasKeptSteps = Object.values(status.jobs ?? {}).some(({ opened }) => opened?.filesOf !== undefined);
   const ofStep = (step: StepStatus): SpanTree[] => {
     // A step that a Retry has kept belongs to the trace of an earlier attempt.
     if (hasKeptSteps && Number(parseTime(step.completionTime)) < Number(parseTime(status.startTime))) return [];

@@ -113,7 +113,7 @@ export interface Reopening {
 }
 
 export interface Continuation {
-  readonly workspace: string;
+  readonly filesOf: { readonly attempt: number; readonly collision: number };
   /** The kept steps, followed by the steps that are waiting again. */
   readonly steps: StepStatus[];
 }
@@ -129,7 +129,7 @@ export function reopen(
     attempt: Math.max((attempt ?? 0) + 1, matrixAttempt ?? 0),
     ...(batch && { batch }),
     ...(call && { call }),
-    ...(continuation && { workspace: continuation.workspace }),
+    ...(continuation && { filesOf: continuation.filesOf }),
   };
   const history = attemptsOf(fields, endedAs);
   return {

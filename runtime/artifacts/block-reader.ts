@@ -25,6 +25,7 @@ export class BlockReader {
     for (let missing = count; missing > 0; ) {
       const part = await this.some(missing);
       if (part === undefined) break;
+      if (part.length === count) return Buffer.from(part.buffer, part.byteOffset, count);
       parts.push(part);
       missing -= part.length;
     }

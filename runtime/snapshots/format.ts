@@ -59,7 +59,8 @@ export function limitCounter(limits: TreeLimits): (path: string, sizeBytes: numb
     if (bytes > limits.bytes) throw tooMuch(`${showBytes(limits.bytes)} of files`);
     if (++entries > limits.entries) throw tooMuch(`${limits.entries} files and directories`);
     // The first segment is the name of the saved directory.
-    if (path.split("/").length > limits.depth + 1) throw tooMuch(`${limits.depth} levels of directories`);
+    if (path.length > limits.depth && path.split("/").length > limits.depth + 1)
+      throw tooMuch(`${limits.depth} levels of directories`);
   };
 }
 

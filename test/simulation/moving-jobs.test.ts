@@ -8,7 +8,7 @@ import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns } f
 import { parseArchive } from "#api/workspace-archive.ts";
 import { pendingRestore, pendingSave } from "#api/workspace-save.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
-import { sweepSavedWorkspaces } from "#runtime/agent/storage/archive-sweep.ts";
+import { sweepSavedWorkspaces } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { only } from "#stores/streams.ts";
 import { oversizedJobs } from "#test/support/large-workflows.ts";
 import { calmWorld } from "./calm-world.ts";
@@ -56,12 +56,10 @@ async function cluster(spec: Partial<RuntimeSpec> = {}) {
       await until(() => started.length > 0);
     },
     act: (action: string, more: object = {}) =>
-      user
-        .of(workflowActions)
-        .create({
-          metadata: { generateName: "a-", namespace },
-          spec: { workflowRef: { name: "ci" }, action, ...more },
-        }),
+      user.of(workflowActions).create({
+        metadata: { generateName: "a-", namespace },
+        spec: { workflowRef: { name: "ci" }, action, ...more },
+      }),
     change: (change: object) => user.of(runtimes).patch({ name: "bash", namespace }, { spec: change }),
     deletePods: (options = {}) =>
       Promise.all(calm.pods().map(({ metadata }) => user.of(pods).delete(metadata, options))),

@@ -5,7 +5,7 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import type { Continuation } from "#machines/job/status.ts";
 import { newStep } from "#machines/step/machine.ts";
 import { isBad } from "#machines/work/derive.ts";
-import { whyNotReusable } from "#workflows/child-workspace.ts";
+import { keptFiles, whyNotReusable } from "#workflows/child-workspace.ts";
 import { instanceKey } from "#workflows/matrix.ts";
 import { type JobPlan, type RunValues, type StepPlan, stepsOf } from "#workflows/plan.ts";
 import { isNowExcluded } from "#workflows/retry-conditions.ts";
@@ -39,7 +39,8 @@ export function continuedJobs(
     if (why !== undefined && !kept.some(hasRun)) continue;
     if (why !== undefined) obstacle ??= `job "${id}" cannot continue from its failed step, because ${why}`;
     // A child run can lose a workspace after the Retry was accepted. The job then fails, instead of repeating its steps.
-    continuations.set(id, { workspace, steps: plans.map(({ name, index }) => kept[index] ?? newStep(name)) });
+    const filesOf = keptFiles(status) ?? { attempt: status.attempt ?? 1, collision: status.collision ?? 0 };
+    continuations.set(id, { filesOf, steps: plans.map(({ name, index }) => kept[index] ?? newStep(name)) });
   }
   return { continuations, obstacle };
 }

@@ -5,6 +5,7 @@ import { labels } from "#api/labels.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { isActive } from "#machines/work/derive.ts";
+import { keptFiles } from "#workflows/child-workspace.ts";
 import { archiveToMove, workspaceNameOf } from "../job/workspace.ts";
 import { allOwned, type ObservedState } from "../run/context.ts";
 
@@ -55,9 +56,10 @@ export function followUps(observed: ObservedState, status: WorkflowRunStatus): F
         workspaceNameOf(observed.run, id, { ...job, collision }),
       ).includes(workspace.metadata.name);
     if (
-      job?.opened?.workspace === workspace.metadata.name &&
-      job.opened.attempt === job.attempt &&
-      !hasEnded(job.phase)
+      job?.attempt !== undefined &&
+      !hasEnded(job.phase) &&
+      keptFiles(job) &&
+      workspace.metadata.name === workspaceNameOf(observed.run, id, job)
     ) {
       if (hasFinished || workspace.spec.ttlSecondsAfterUnused !== undefined)
         reclaimed.push({ workspace, attempt: job.attempt });

@@ -7,7 +7,7 @@ import { pendingSave, savedArchive } from "#api/workspace-save.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import { serviceCrash } from "#machines/persistent-workspace/status.ts";
 import { hasNamesLeft } from "#machines/step/status.ts";
-import { childWorkspaceName } from "#workflows/child-workspace.ts";
+import { childWorkspaceName, keptFiles } from "#workflows/child-workspace.ts";
 import { type Evaluated, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { chainOf, type JobContainer } from "#workflows/plan.ts";
 import { runtimeName } from "#workflows/runtime-name.ts";
@@ -126,8 +126,7 @@ export function whyReplaced(context: JobContext, found: Found<PersistentWorkspac
  */
 export function whyLeftEarly(context: JobContext, job: JobFields): string | undefined {
   const workspace = job.startTime === undefined && hasNamesLeft(job) ? ifOwned(workspaceOf(context, job)) : undefined;
-  if (workspace?.status?.phase !== "Bound" || isDedicated(workspace)) return undefined;
-  if (workspace.metadata.name === job.opened?.workspace) return undefined;
+  if (workspace?.status?.phase !== "Bound" || isDedicated(workspace) || keptFiles(job)) return undefined;
   return context.isPodDraining?.(workspace.status.boundPod ?? "") ? "the job's Pod accepts no new work" : undefined;
 }
 

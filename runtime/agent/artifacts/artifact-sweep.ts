@@ -1,5 +1,5 @@
 import { maxReviewedEntries, type ReferenceReview, referenceReviewsPath } from "#api/archive-references.ts";
-import { type KindRecord, kindRecords } from "#api/kind-records.ts";
+import { type KindRecord, kindRecords, type StoredReferences } from "#api/kind-records.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
@@ -8,7 +8,7 @@ import { loadJobDetails } from "#kube/job-details.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
 import { runUidOf } from "#stores/location.ts";
-import type { ArtifactStore } from "#stores/port.ts";
+import type { ArtifactStore, CacheStore } from "#stores/port.ts";
 import { isUploadEntry, uploadTargets } from "#stores/uploads.ts";
 
 export interface SweepDeps {
@@ -27,7 +27,7 @@ const pageSize = 500;
 /** The number of entries that one scan of the cluster decides. It bounds the memory of a sweep. */
 const entriesPerScan = 100_000;
 
-const { runs, workflowruns, ...otherKinds } = kindRecords;
+const { runs, workflowruns, persistentworkspaces, ...otherKinds } = kindRecords;
 
 /**
  * References can move during the scan, from a WorkflowRun to the Run that consumes them, or from a Run to the WorkflowRun that
@@ -112,12 +112,46 @@ async function* chunks(entries: Entries, size: number): AsyncGenerator<string[]>
 
 /** Removes from `unclaimed` every entry that an object of the kind references. */
 async function keepReferenced(
-  { client, namespace, store }: SweepDeps,
-  { resource, storedReferences }: KindRecord,
+  deps: SweepDeps,
+  kind: KindRecord,
   unclaimed: Set<string>,
   signal: AbortSignal,
 ): Promise<void> {
-  if (storedReferences === "none" || unclaimed.size === 0) return;
+  if (unclaimed.size === 0) return;
+  for await (const { entry, artifacts = [], uploads = [] } of referencesIn(deps, kind, signal)) {
+    if (entry !== undefined) unclaimed.delete(entry);
+    for (const ref of artifacts) if (ref !== undefined) unclaimed.delete(runUidOf(ref) ?? "");
+    const targets = uploads.flatMap((digest) => (digest === undefined ? [] : uploadTargets(deps.store, digest)));
+    for (const { runUid } of targets) unclaimed.delete(runUid);
+  }
+}
+
+/** The names of archives and their objects start with the ID of the save. */
+const saveOf = (name: string | undefined) => name?.split(".", 1)[0];
+
+/** Removes the saved workspaces that are not among the `storedReferences` of any object. */
+export async function sweepSavedWorkspaces(
+  deps: Pick<SweepDeps, "client" | "clock" | "namespace">,
+  store: CacheStore,
+  minAgeMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const old = (await store.list()).filter(({ modifiedAt }) => deps.clock.now() - modifiedAt >= minAgeMs);
+  if (old.length === 0) return;
+  const needed = new Set<string | undefined>();
+  // A reference moves in both directions, and is written to the new holder before the old holder drops it.
+  for (const kind of [persistentworkspaces, workflowruns, persistentworkspaces, workflowruns]) {
+    for await (const { saves = [] } of referencesIn(deps, kind, signal)) for (const id of saves) needed.add(saveOf(id));
+  }
+  await store.delete(old.map(({ name }) => name).filter((name) => !needed.has(saveOf(name))));
+}
+
+async function* referencesIn(
+  { client, namespace }: Pick<SweepDeps, "client" | "namespace">,
+  { resource, storedReferences }: KindRecord,
+  signal: AbortSignal,
+): AsyncGenerator<StoredReferences> {
+  if (storedReferences === "none") return;
   const isWorkflowRun = resource === workflowruns.resource;
   // Large runs are loaded one at a time, which bounds the memory of a sweep.
   const lister = isWorkflowRun ? createSummaryClient(client.transport) : client;
@@ -125,11 +159,7 @@ async function keepReferenced(
     const object = isWorkflowRun
       ? await loadJobDetails(client.of(controllerRevisions), listed as WorkflowRun, signal)
       : listed;
-    const { entry, artifacts = [], uploads = [] } = storedReferences(object);
-    if (entry !== undefined) unclaimed.delete(entry);
-    for (const ref of artifacts) if (ref !== undefined) unclaimed.delete(runUidOf(ref) ?? "");
-    const targets = uploads.flatMap((digest) => (digest === undefined ? [] : uploadTargets(store, digest)));
-    for (const { runUid } of targets) unclaimed.delete(runUid);
+    yield storedReferences(object);
   }
 }
 

@@ -7,10 +7,9 @@ import { type Random, sleep } from "#kube/ports.ts";
 import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
 import type { CacheStore } from "#stores/port.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { type SweepDeps, sweepArtifacts } from "../artifacts/artifact-sweep.ts";
+import { type SweepDeps, sweepArtifacts, sweepSavedWorkspaces } from "../artifacts/artifact-sweep.ts";
 import type { CacheKeeper } from "../caches/cache-keeper.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";
-import { sweepSavedWorkspaces } from "./archive-sweep.ts";
 
 export interface SweeperDeps extends SweepDeps {
   readonly random: Random;

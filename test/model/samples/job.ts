@@ -97,7 +97,7 @@ export const jobWalk: Walk = {
     restoreJob({
       phase: "Waiting",
       attempt: 2,
-      opened: { runAttempt: 2, attempt: 2, workspace: "ci-build-1a2b3c4d" },
+      opened: { runAttempt: 2, attempt: 2, filesOf: { attempt: 1, collision: 0 } },
       steps: [step("test", "Succeeded"), step("package", "Waiting")],
     }),
     restoreJob({

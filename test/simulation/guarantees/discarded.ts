@@ -2,6 +2,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { workspaceNameOf } from "#controllers/workflow-run/job/workspace.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { Rule } from "../rules/rule.ts";
 import type { World } from "../world.ts";
@@ -28,7 +29,7 @@ export function discardedAttemptRules(world: World): Rule {
     if (isRetry) check(`WorkflowRun ${flow.metadata.name}`, Object.keys(flow.status?.outputs ?? {}));
     if (reopened.length === 0) return;
     // A Retry from the failed step keeps the workspace, and the Runs that the job's status still lists.
-    const continued = isRetry ? reopened.filter(({ status }) => status.opened?.workspace !== undefined) : [];
+    const continued = isRetry ? reopened.filter(({ status }) => status.opened?.filesOf !== undefined) : [];
     const producers = new Set<string | undefined>(continued.flatMap(runsOf).map(({ metadata }) => metadata.uid));
     for (const { subject, status } of reopened.filter(({ status }) => !hasEnded(status.phase))) {
       const artifacts = Object.values(status.artifacts ?? {}).filter((ref) => !producers.has(runUidOf(ref)));
@@ -41,7 +42,7 @@ export function discardedAttemptRules(world: World): Rule {
     const replaced = jobsOf(world, old).filter(({ key }) => isRetry || reopened.some((job) => job.key === key));
     for (const { metadata, spec } of replaced.flatMap(runsOf).filter((run) => !kept.includes(run))) {
       discarded.add(metadata.uid);
-      if (!continued.some(({ status }) => status.opened?.workspace === spec.workspace?.name))
+      if (!continued.some(({ key, status }) => workspaceNameOf(flow, key, status) === spec.workspace?.name))
         discarded.add(spec.workspace?.name);
     }
   }

@@ -1312,10 +1312,21 @@ spec:
                             description: Number of the job's first attempt after the Retry.
                             type: integer
                             minimum: 1
-                          workspace:
-                            description: The earlier workspace in which this attempt continues, if the Retry set `fromFailedStep`.
-                            type: string
-                            maxLength: 253
+                          filesOf:
+                            description: The earlier attempt whose files this attempt uses, if the Retry set `fromFailedStep`.
+                            type: object
+                            required:
+                              - attempt
+                              - collision
+                            properties:
+                              attempt:
+                                description: Number of the earlier attempt.
+                                type: integer
+                                minimum: 1
+                              collision:
+                                description: The `collision` of the earlier attempt.
+                                type: integer
+                                minimum: 0
                           call:
                             description: The earlier child WorkflowRun that this attempt continues, with its successful jobs.
                             type: object
