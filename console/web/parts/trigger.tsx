@@ -17,13 +17,15 @@ export function TriggerFacts({ trigger: { runNumber, event, ref, commit, actor }
 }
 
 /** Who or what started a run. Anyone can set the labels, so the submitter that admission recorded always appears too. */
-export function StartedBy({ run: { metadata, spec } }: { readonly run: WorkflowRun }) {
+export function StartedBy({ run: { metadata, spec, status } }: { readonly run: WorkflowRun }) {
   const submitter = metadata.annotations?.[annotations.submitter];
   const origin = originOf(metadata.labels);
+  // The start time beside this text is the time of the latest attempt, which someone else may have requested.
+  const by = (status?.attempt ?? 1) > 1 ? ", originally by" : " by";
   const starter = origin && submitter ? `${origin} (${submitter})` : (origin ?? submitter);
   return (
     <>
-      {starter !== undefined && ` by ${starter}`}
+      {starter !== undefined && `${by} ${starter}`}
       {spec.scheduledTime !== undefined && ", scheduled for "}
       <At time={spec.scheduledTime} withDate />
     </>

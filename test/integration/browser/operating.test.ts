@@ -101,6 +101,7 @@ test("a Retry names the jobs that it repeats, and can continue from the failed s
   await dialog.getByLabel("Continue from the failed step").check();
   await dialog.getByText("continues from load/put").waitFor();
   await button(dialog, "Retry").click();
+  await dialog.waitFor({ state: "detached" });
   await succeeded("etl");
   expect(await readFile(count, "utf8")).toBe("once\n");
   await page.getByRole("link", { name: "Overview" }).click();
@@ -120,6 +121,7 @@ test("a failed call is skipped with the outputs that its Workflow declares", asy
   await dialog.getByLabel("Reason").fill("fetched by hand");
   await dialog.getByLabel("Output rows").fill("42");
   await button(dialog, "Skip fetch").click();
+  await dialog.waitFor({ state: "detached" });
   await succeeded("manual");
   await region(page, "Job fetch")
     .getByText(/skipped by .*: fetched by hand/)
