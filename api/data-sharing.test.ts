@@ -31,7 +31,8 @@ test("workflows have no settings for job workspaces and no binding details in th
     const fields = fieldsOfKind(kind);
     expect(fields.length).toBeGreaterThan(10);
     expect(fields.filter((field) => /workspace|volume|cleanup|boundPod|unused/i.test(field))).toEqual(
-      kind === "WorkflowRun" ? ["volumeClaimName"] : [],
+      // These are the locations of the artifacts of the run and of its jobs.
+      kind === "WorkflowRun" ? ["volumeClaimName", "volumeClaimName"] : [],
     );
   }
 });

@@ -14,6 +14,7 @@ import {
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace/machine.ts";
 import { type RunEvent, restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
+import { hash8 } from "#util/hash.ts";
 import { timestamp } from "#util/time.ts";
 import { memoize } from "./canonical.ts";
 import { metadataOf, now } from "./objects.ts";
@@ -42,8 +43,10 @@ export function reconcileWorkspace(
   isPodLost: boolean,
 ): PersistentWorkspace | undefined {
   const pod = isPodLost ? replacement : (leaving[podStateOf(workspace) ?? ""] ?? original);
+  // The ID of a save contains the resourceVersion, which every report of the agent changes.
+  const resourceVersion = hash8(workspace.metadata.annotations?.[annotations.transferReport] ?? "");
   const seen: Seen = {
-    workspace,
+    workspace: { ...workspace, metadata: { ...workspace.metadata, resourceVersion } },
     runtimeExists: true,
     candidates: [pod],
     areOutdated: false,
