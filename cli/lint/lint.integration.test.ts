@@ -122,6 +122,16 @@ test("undefined names are warnings, because they may exist in the cluster", asyn
   expect({ code, err }).toEqual({ code: 0, err: "1 file: 1 warning\n" });
 });
 
+test("scripts for an undefined built-in Runtime are checked, and the Runtime is reported once", async () => {
+  const job = { "runs-on": "python", steps: [{ run: 'name = "${{ run.name }}"' }] };
+  const spec = JSON.stringify({ jobs: { a: job, b: job } });
+  const { code, out, err } = await lint({
+    "ci.yaml": `${header}\nkind: Workflow\nmetadata: {name: ci}\nspec: ${spec}`,
+  });
+  expect(out).toContain("cannot appear inside a Python string");
+  expect({ code, err }).toEqual({ code: 0, err: "1 file: 3 warnings\n" });
+});
+
 test("an unquoted value is reported, unless it cannot contain spaces or is meant to be split", async () => {
   const jobs = `  jobs:
     find: {runs-on: bash, outputs: {files: x}, steps: [{name: s, run: x}]}

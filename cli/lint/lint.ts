@@ -12,6 +12,7 @@ import type { Where } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { stringConditionWarnings } from "#workflows/string-conditions.ts";
 import { unquotedWarnings } from "#workflows/unquoted.ts";
+import { isBuiltInRuntime } from "../local/runtimes.ts";
 import { rankOf } from "../manifests/kinds.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import type { Problem } from "../manifests/problem.ts";
@@ -42,9 +43,10 @@ export async function lint(manifests: readonly Manifest[], client: Client): Prom
   const warnings = missingReferences(manifests).filter(
     (missing) => !errors.some((error) => error.file === missing.file && error.line === missing.line),
   );
+  const firstMentions = [...Map.groupBy(warnings, ({ message }) => message).values()].flatMap((all) => all.slice(0, 1));
   return [
     ...errors.map((problem) => ({ ...problem, severity: "error" as const })),
-    ...[...warnings, ...doubts].map((problem) => ({ ...problem, severity: "warning" as const })),
+    ...[...firstMentions, ...doubts].map((problem) => ({ ...problem, severity: "warning" as const })),
   ];
 }
 
@@ -92,7 +94,10 @@ function doubtful(manifest: Manifest, all: readonly Manifest[]): FieldError[] {
   if (jobs === undefined) return [];
   const spec = resource.kind === workflows.kind ? (object as unknown as Workflow).spec : { jobs };
   const compiled = compileWorkflow(spec, where);
-  return [...stringConditionWarnings(spec), ...(compiled.ok ? unquotedWarnings(compiled.plan, where) : [])];
+  // A Runtime that the files do not define probably has the language of the built-in Runtime with its name.
+  const languageOf = (name: string) => where.languageOf?.(name) ?? (isBuiltInRuntime(name) ? name : undefined);
+  const likely = workflowErrors(spec, where).length === 0 ? workflowErrors(spec, { ...where, languageOf }) : [];
+  return [...likely, ...stringConditionWarnings(spec), ...(compiled.ok ? unquotedWarnings(compiled.plan, where) : [])];
 }
 
 function whereIn(all: readonly Manifest[], namespace: string | undefined): Where {
