@@ -207,14 +207,19 @@ export const noGraph = ({ name, hasJobs }: LastAttempt): string =>
     ? `the saved copy of the Workflow for WorkflowRun ${name} no longer exists; create a new WorkflowRun`
     : `WorkflowRun ${name} never started; create a new WorkflowRun`;
 
+/** The result of a Retry names the jobs of called Workflows as `CALLER/JOB`, so users try to select them. */
+const nestedAdvice = (selector: string): string =>
+  selector.includes("/") ? "; for a job of a called Workflow, select the calling job" : "";
+
 export function noJob({ name, selector, restartSuccessful }: Rerun): string {
   if (selector === "") {
     const advice = "to rerun some of them, set restartSuccessful and nodeFieldSelector";
     return `every job of WorkflowRun ${name} succeeded or does not need to run; ${advice}`;
   }
-  if (restartSuccessful) return `the selector ${selector} matches no job of WorkflowRun ${name}`;
-  const advice = "set restartSuccessful to include jobs that succeeded";
-  return `the selector ${selector} matches no job of WorkflowRun ${name} that failed, was cancelled or never ran; ${advice}`;
+  if (restartSuccessful)
+    return `the selector ${selector} matches no job of WorkflowRun ${name}${nestedAdvice(selector)}`;
+  const advice = nestedAdvice(selector) || "; set restartSuccessful to include jobs that succeeded";
+  return `the selector ${selector} matches no job of WorkflowRun ${name} that failed, was cancelled or never ran${advice}`;
 }
 
 export const noArtifact = ({ missingArtifact }: Rerun | Skip): string | undefined => missingArtifact;
@@ -230,7 +235,7 @@ export const nestedSkip = ({ name, parent }: Skip): string =>
 export const noFailedJob = ({ name, selector }: Skip): string =>
   selector.trim() === ""
     ? "no job is selected; set spec.skip.nodeFieldSelector"
-    : `the selector ${selector} matches no job of WorkflowRun ${name} that failed or was stopped`;
+    : `the selector ${selector} matches no job of WorkflowRun ${name} that failed or was stopped${nestedAdvice(selector)}`;
 
 export const dependentSkip = ({ dependent }: Skip): string =>
   `job ${dependent} depends on another selected job, so it must run again; skip only the earlier job`;

@@ -124,7 +124,11 @@ function descend(prefix: Prefix, links: readonly Link[], whole: boolean): Resolu
     if (shape.kind === "leaf") return { offset: link.offset, message: `"${text}" is a string and has no properties` };
     if (link.star && !whole) {
       const message = `"${text}.*" is a list and cannot be used as a string`;
-      return { offset: link.offset, message, advice: "Pass it to contains, join or toJSON." };
+      return {
+        offset: link.offset,
+        message,
+        advice: "Pass it to contains, join or toJSON. In a matrix, write fromJSON(toJSON(...)).",
+      };
     }
     if (shape.kind === "list") return listItems({ node, shape, path }, link, links.slice(index + 1), whole);
     if (link.star) return allMembers(links, index, shape, node, path);

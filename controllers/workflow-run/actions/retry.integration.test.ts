@@ -128,6 +128,9 @@ test("a run that succeeded needs restartSuccessful and a selector", async () => 
     reason: "NothingToRetry",
     message: "the selector job=c matches no job of WorkflowRun ci",
   });
+  expect(await world.ask("ci", "Retry", { retry: { ...absent, nodeFieldSelector: "job=a/inner" } })).toMatchObject({
+    message: expect.stringContaining("select the calling job"),
+  });
   await world.ask("ci", "Retry", { retry: { restartSuccessful: true, nodeFieldSelector: "job=a" } });
   expect(await phases()).toEqual(["a Running 2", "b Waiting 2"]);
 });
