@@ -2,11 +2,12 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { expect } from "vitest";
-import { type ArchivedFamily, archivedWorkflowRuns } from "#api/archive-api.ts";
+import { archivedWorkflowRuns } from "#api/archive-api.ts";
 import { isArchived } from "#api/archive-state.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import type { ArchiveRecord } from "#archive/port.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { type Client, pathOf } from "#kube/resource.ts";
 
@@ -55,7 +56,7 @@ export async function followSensorsExample(fixture: SensorsFixture): Promise<voi
   expect(await readFile(fixture.report, "utf8")).toBe(rows.join(""));
 }
 
-async function archiveAndSweep({ client, namespace, storeDirectory }: SensorsFixture): Promise<ArchivedFamily> {
+async function archiveAndSweep({ client, namespace, storeDirectory }: SensorsFixture): Promise<ArchiveRecord> {
   const summaries = createSummaryClient(client.transport);
   await expect
     .poll(async () => isArchived(await summaries.of(workflowRuns).get({ name, namespace })), polling)
@@ -81,12 +82,12 @@ async function archiveAndSweep({ client, namespace, storeDirectory }: SensorsFix
   return client.transport.request({ method: "GET", path });
 }
 
-const failedJobs = ({ workflowRun }: ArchivedFamily): string[] =>
+const failedJobs = ({ workflowRun }: ArchiveRecord): string[] =>
   Object.entries(workflowRun.status?.jobs ?? {})
     .flatMap(([id, { phase }]) => (phase === "Failed" ? id : []))
     .sort();
 
-function jobsRunBetween(before: ArchivedFamily, after: ArchivedFamily) {
+function jobsRunBetween(before: ArchiveRecord, after: ArchiveRecord) {
   const old = new Set(before.runs.map(({ metadata }) => metadata.uid));
   return after.runs.flatMap(({ metadata }) => (old.has(metadata.uid) ? [] : metadata.labels?.[labels.job]));
 }
