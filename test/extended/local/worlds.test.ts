@@ -8,7 +8,7 @@ testWorlds(1, 20, { isWhole: true });
 
 test("worlds in which jobs move satisfy all rules", { timeout: 600_000 }, async () => {
   const seen: string[] = [];
-  for (const seed of [1, 2, 3]) {
+  for (let seed = 1; seed <= (seen.includes("PersistentWorkspace restored") ? 3 : 12); seed++) {
     const options = { seed, saving: true };
     const result = await simulate(options);
     if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
