@@ -256,7 +256,7 @@ test("a Retry is rejected if its inputs give a matrix no values or too many", as
   await fanned();
   const none = await retry({ list: "[]" });
   expect(none).toMatchObject({ phase: "Failed", reason: "InvalidInputs" });
-  expect(none.message).toContain('strategy.matrix.n of job "m": "n" has no values; Give it at least one value.');
+  expect(none.message).toContain('strategy.matrix.n of job "m": "n" has no values; To accept an empty matrix');
   const many = JSON.stringify(Array.from({ length: 257 }, (_, n) => n));
   expect((await retry({ list: many })).message).toContain("there are 257 combinations, but the limit is 256");
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", attempt: 1 });
