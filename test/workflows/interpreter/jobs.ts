@@ -131,6 +131,9 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
     const result = yield* runInstance({ ...whole, key, contexts, isCancelled, limits });
     const isFailFastVictim = failedFast && !result.isReplaced && ["Cancelled", "Skipped"].includes(result.phase);
     if (failsFast && hasFailed) run.applied.add("matrix: fail-fast");
+    // Instances that run side by side can fail together, before fail-fast has cancelled any of them.
+    if (failsFast && result.phase === "Failed" && !job.concurrency && limits.every(({ free }) => free === Infinity))
+      yield run.time.possibleLatency(3);
     hasFailed ||= conclusionOf(result) === "failure" && !result.isReplaced;
     failedFast ||= failsFast && hasFailed && !whole.isCancelled();
 
