@@ -26,9 +26,10 @@ test.each([
   ["Succeeded", "success", "success"],
   ["Failed", "failure", "success"],
   ["Cancelled", "cancelled", "cancelled"],
-  ["Skipped", "skipped", "skipped"],
+  // Only the WorkflowAction Skip continues after a skipped job.
+  ["Skipped", "skipped", "success"],
   ["Running", undefined, undefined],
-] as const)("%s is %s in GitHub's terms, and %s with continue-on-error", (phase, outcome, continued) => {
+] as const)("%s is %s in GitHub's terms, and %s if the run continues after it", (phase, outcome, continued) => {
   expect([outcomeOf({ phase }), resultOf({ phase })]).toEqual([outcome, outcome]);
   expect(resultOf({ phase, continued: true })).toBe(continued);
 });

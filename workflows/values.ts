@@ -33,7 +33,8 @@ export function outcomeOf({ phase }: Pick<JobStatus | StepStatus, "phase">): Res
  * not count as a failure, and nor does a job that a user has skipped.
  */
 export function resultOf(member: Pick<JobStatus | StepStatus, "phase" | "continued">): Result | undefined {
-  return member.phase !== "Cancelled" && member.continued === true ? "success" : outcomeOf(member);
+  const outcome = outcomeOf(member);
+  return member.continued === true && (outcome === "failure" || outcome === "skipped") ? "success" : outcome;
 }
 
 /** Summarizes the outcomes of a job's direct and indirect dependencies, as GitHub does. */

@@ -77,6 +77,7 @@ export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
   "workflow stop": [workflowRun],
   "workflow terminate": [workflowRun],
   "workflow retry": [workflowRun],
+  "workflow skip": [workflowRun],
   "persistentworkspace restore": [kinds.persistentworkspaces, "free"],
   "artifact list": ["runOrWorkflowRun"],
   "artifact download": ["runOrWorkflowRun", "free"],
