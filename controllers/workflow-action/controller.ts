@@ -1,6 +1,8 @@
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
+import { hasEnded as isFinalPhase } from "#api/workflow-phases.ts";
 import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
@@ -21,6 +23,7 @@ export interface ActionSettings {
 }
 
 const hasEnded = ({ status }: WorkflowAction) => status?.phase === "Succeeded" || status?.phase === "Failed";
+const isUnfinished = (run: WorkflowRun | undefined) => run !== undefined && !isFinalPhase(run.status?.phase);
 
 /**
  * Fails WorkflowActions that have no target, and deletes expired WorkflowActions. The WorkflowRun controller, which the same
@@ -44,9 +47,11 @@ export function createWorkflowActionController(
   informers.workflowRuns.onChange((old, next) => {
     const run = next ?? old;
     const isGoing = next === undefined || next.metadata.deletionTimestamp !== undefined;
-    if (run === undefined || !(isGoing || old?.metadata.uid !== next.metadata.uid)) return;
+    const isReplaced = isGoing || old?.metadata.uid !== next.metadata.uid;
+    if (run === undefined || !(isReplaced || (isUnfinished(old) && !isUnfinished(next)))) return;
     for (const action of informers.workflowActions.byIndex("target", keyOf(run))) {
-      if (hasEnded(action)) continue;
+      if (hasEnded(action) && leftOf(action) <= 0) controller.enqueue(keyOf(action));
+      if (hasEnded(action) || !isReplaced) continue;
       const record = old?.status?.appliedActions?.find(({ uid }) => uid === action.metadata.uid);
       if (record !== undefined) decided.set(record.uid, record);
       controller.enqueue(keyOf(action));
@@ -87,16 +92,17 @@ export function createWorkflowActionController(
   }
 
   /** Counts from when the action was processed. A manually written status may omit that time. */
-  const leftOf = ({ metadata, status }: WorkflowAction): number => {
+  function leftOf({ metadata, status }: WorkflowAction): number {
     const ended = parseTime(status?.completionTime) ?? parseTime(metadata.creationTimestamp) ?? 0;
     return ended + ttlSeconds * 1000 - clock.now();
-  };
+  }
 
   async function collect(cached: WorkflowAction): Promise<Outcome> {
     const left = leftOf(cached);
     if (left > 0) return after(left, "TTL");
     const target = informers.workflowRuns.get(`${cached.metadata.namespace}/${cached.spec.workflowRef.name}`);
-    if (isHeld(deps, informers, target)) return after(holdRecheckMs, "the archive");
+    // A run can stay unfinished for days, so its end wakes the action.
+    if (isHeld(deps, informers, target)) return isUnfinished(target) ? done : after(holdRecheckMs, "the archive");
     try {
       const live = await actions.get(cached.metadata);
       if (live.metadata.uid !== cached.metadata.uid || !hasEnded(live)) return done;
