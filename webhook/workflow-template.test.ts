@@ -53,7 +53,7 @@ test("replacing the Workflow of another repository causes a warning", async () =
   });
 });
 
-test.each(["Workflow", "Action", "WorkflowRun"])(
+test.each(["Workflow", "Action", "WorkflowRun"] as const)(
   "a Python condition on a string causes a warning: %s",
   async (kind) => {
     const steps = [{ run: "if ${{ 1 > 2 }}: pass" }];

@@ -31,7 +31,7 @@ ${indented(job, 6)}
 /** Syntax that users bring from GitHub Actions, with fragments of the expected messages. */
 const habits: Record<string, [snippets: Parameters<typeof lintWith>[0], messages: RegExp]> = {
   on: [{ spec: "on: [push]" }, /^spec\.on\.push: .*create a WorkflowRun/],
-  permissions: [{ spec: "permissions: {contents: read}" }, /^spec\.permissions: not supported\. .*do not get a token/],
+  permissions: [{ spec: "permissions: {contents: read}" }, /^spec\.permissions: not supported\. .*set its identity/],
   "permissions of a job": [{ job: "permissions: write-all" }, /build\.permissions: not supported/],
   "labels of runners": [
     { job: "runs-on: [self-hosted, linux]" },
