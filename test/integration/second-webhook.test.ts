@@ -95,10 +95,6 @@ const artifacts: Record<string, Case> = {
     spec: taking("from: jobs.take.artifacts.x, path: x"),
     want: [[`${at}[0].from`, /cannot download its own artifact/]],
   },
-  "a job that is a Workflow": {
-    spec: taking("from: jobs.call.artifacts.x, path: x"),
-    want: [[`${at}[0].from`, /calls a Workflow, so it has no artifacts/]],
-  },
   "a name that is a path": {
     spec: taking("from: jobs.make.artifacts.a/b, path: x"),
     want: [[`${at}[0].from`, /contains a slash/]],
@@ -125,6 +121,10 @@ const artifacts: Record<string, Case> = {
 };
 
 const references: Record<string, Case> = {
+  "an artifact that the called Workflow does not return": {
+    spec: taking("from: jobs.call.artifacts.x, path: x"),
+    want: [[`${at}[0].from`, /which returns no artifact "x"/]],
+  },
   "an Action without an input that it needs": {
     spec: `{jobs: {a: {${job("steps: [{name: s, uses: lint}]")}}}}`,
     want: [["spec.jobs.a.steps[0].with.level", /Action "lint" requires input "level"/]],
