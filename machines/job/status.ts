@@ -149,7 +149,11 @@ export interface Skipping extends Pick<End, "outputs" | "now"> {
 
 /** Ends a reopened job without running it. Its only outputs are the values that the user has supplied. */
 export function skipByUser(fields: JobFields, { user, ...end }: Skipping): JobFields {
-  return close({ ...fields, ...(user && { skippedBy: user }) }, { ...end, reason: "SkippedByUser", continued: true });
+  const steps = fields.steps && { steps: skipWaiting(fields.steps, { ...end, reason: "LeftOut" }) };
+  return close(
+    { ...fields, ...steps, ...(user && { skippedBy: user }) },
+    { ...end, reason: "SkippedByUser", continued: true },
+  );
 }
 
 /** Returns the attempts of a finished job, including the last attempt. */

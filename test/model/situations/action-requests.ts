@@ -107,7 +107,7 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     "no job is selected; set spec.skip.nodeFieldSelector",
   ),
   "a Skip of a job and its dependent": skipping(
-    { selector: "job!=a", jobIds: ["make", "use"], dependent: "use", missingArtifact: skippedArtifact },
+    { selector: "job!=a", jobIds: ["make", "use"], dependent: "use" },
     "job use depends on another selected job, so it must run again; skip only the earlier job",
   ),
   "a Skip of a gate": skipping(

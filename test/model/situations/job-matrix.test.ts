@@ -60,6 +60,11 @@ testObservers("job-matrix", {
         resolved,
         { type: "CANNOT_START", reason: "StatusTooLarge", message: containing("2 instances with 2 steps"), now },
       ],
+      "the matrix is empty": [
+        { plan: planWith({ ...build, strategy: { matrix: { n: "${{ fromJSON('[]') }}" }, "allow-empty": true } }) },
+        ...satisfied,
+        { ...resolved, instances: 0 },
+      ],
       "the matrix is invalid": [
         { plan: planWith({ ...build, strategy: { matrix: { n: "${{ fromJSON(needs.left.result) }}" } } }) },
         ...satisfied,
