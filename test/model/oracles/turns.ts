@@ -58,14 +58,17 @@ function checkReopened({ before, event, after }: Move): string[] {
   const history = [...((before.attempts ?? []) as object[]), ...(has(before, "attempt") ? [last] : [])];
   const next = Math.max(number(attempt) + 1, number(field(event, "matrixAttempt")));
   const { attempts = [], ...rest } = after;
+  const { filesOf, steps } = Object(field(event, "continuation"));
   const equals = (actual: unknown, expected: unknown) =>
     isDeepStrictEqual(JSON.parse(JSON.stringify(actual)), JSON.parse(JSON.stringify(expected)));
   return claims({
     "a Retry keeps the job's attempts, and adds the last attempt": equals(attempts, history.slice(-maxJobAttempts)),
-    "a Retry raises the attempt number, and keeps only the job's place in its matrix": equals(rest, {
+    "a Retry raises the attempt number, and keeps only the job's matrix values and continued work": equals(rest, {
       phase: "Waiting",
       attempt: (attempt ?? field(event, "matrixAttempt")) && next,
-      opened: { runAttempt: field(event, "runAttempt"), attempt: next, call: field(event, "call") },
+      opened: { runAttempt: field(event, "runAttempt"), attempt: next, call: field(event, "call"), filesOf },
+      steps,
+      artifacts: steps && before.artifacts,
       matrix,
       former,
     }),
