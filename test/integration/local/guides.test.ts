@@ -124,7 +124,7 @@ test("every example is tested, is listed in the index, and starts with a comment
     const text = await readFile(join(root, "examples", name, first), "utf8");
     expect(text).toMatch(/^# \S/);
     // The data-sharing workflow is copied unchanged from the specification, so only its Runtime has a comment.
-    if (name !== "data-sharing" && !forClusters.includes(name))
+    if (name !== "data-sharing" && Object.hasOwn(examples, name))
       expect(text).toContain(`#   npx --no -- krt local run examples/${name} --follow\n`);
   }
 });
