@@ -162,6 +162,7 @@ test("the guide's manifests are accepted, and its Roles are enough to act and re
     "ValidatingAdmissionPolicyBinding",
     "WorkflowAction",
     "a part",
+    "a part",
   ]);
   for (const object of objects) {
     const whole =
@@ -187,6 +188,10 @@ test("the guide's manifests are accepted, and its Roles are enough to act and re
   const made = await kubectl(["create", ...as, "-o", "name", "-f", "-"], { input: JSON.stringify(action) });
   await kubectl(["wait", ...as, "--for=condition=Succeeded", "--timeout=20s", made.trim()]);
   expect([await can("patch", "workflowruns"), await can("resume", "workflowruns")]).toEqual(["no", "no"]);
+  const skip = { ...action, spec: { ...action.spec, action: "Skip", skip: { nodeFieldSelector: "name=a" } } };
+  await expect(kubectl(["create", ...as, "-f", "-"], { input: JSON.stringify(skip) })).rejects.toThrow(
+    /create WorkflowRuns/i,
+  );
   await kubectl(bind("workflow-pauser"));
   expect([await can("resume", "workflowruns/ci"), await can("stop", "workflowruns/ci")]).toEqual(["yes", "no"]);
 });
