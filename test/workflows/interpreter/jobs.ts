@@ -121,6 +121,7 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
   let hasFailed = false;
   /** Whether fail-fast came before any other request to stop. */
   let failedFast = false;
+  let isFailureSeen: (() => boolean) | undefined;
   const isCancelled = anyOf(whole.isCancelled, () => failsFast && hasFailed);
   function* finish(matrix: Contexts, index: number): Task {
     if (results[index]) return;
@@ -132,8 +133,10 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
     const isFailFastVictim = failedFast && !result.isReplaced && ["Cancelled", "Skipped"].includes(result.phase);
     if (failsFast && hasFailed) run.applied.add("matrix: fail-fast");
     // Instances that run side by side can fail together, before fail-fast has cancelled any of them.
-    if (failsFast && result.phase === "Failed" && !job.concurrency && limits.every(({ free }) => free === Infinity))
-      yield run.time.possibleLatency(3);
+    if (failsFast && result.phase === "Failed" && !job.concurrency && limits.every(({ free }) => free === Infinity)) {
+      isFailureSeen ??= run.time.possibleLatency(6);
+      yield isFailureSeen;
+    }
     hasFailed ||= conclusionOf(result) === "failure" && !result.isReplaced;
     failedFast ||= failsFast && hasFailed && !whole.isCancelled();
 
