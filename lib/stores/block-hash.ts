@@ -17,12 +17,13 @@ export class BlockHash {
   async update(chunk: Uint8Array): Promise<void> {
     for (let at = 0; at < chunk.length; ) {
       const part = chunk.subarray(at, at + blockBytes - this.#used);
-      this.#block.set(part, this.#used);
+      const block = part.length === blockBytes ? (part as Uint8Array<ArrayBuffer>) : this.#block;
+      if (block !== part) block.set(part, this.#used);
       at += part.length;
       this.#used = (this.#used + part.length) % blockBytes;
       if (this.#used > 0) return;
       // The call copies its input, so the block can be reused at once.
-      if (this.#pending.push(subtle.digest("SHA-512", this.#block)) > maxPendingBlocks) await this.#collect(1);
+      if (this.#pending.push(subtle.digest("SHA-512", block)) > maxPendingBlocks) await this.#collect(1);
     }
   }
 
