@@ -1,5 +1,6 @@
 /** Tests what happens to a session's files when a pause goes wrong, and how long the store keeps them. */
 import { expect, onTestFinished, test } from "vitest";
+import type { RunSpec } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
 import { runs, sessionSnapshots } from "#api/resources.ts";
 import { createInformers, startInformers } from "#controllers/informers.ts";
@@ -7,6 +8,7 @@ import { createRunRecovery } from "#controllers/run-recovery/index.ts";
 import { createSnapshotTtl } from "#controllers/ttl/index.ts";
 import { runLayout } from "#files/layout.ts";
 import { pods } from "#kube/builtin.ts";
+import { sleep } from "#kube/ports.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { StoreUnavailableError } from "#stores/port.ts";
 import { namespace, Pool } from "#test/model/arrangements/pool.ts";
@@ -15,8 +17,7 @@ import { AgentWorld } from "./support/agent-world.ts";
 const name = "lab";
 
 /** A session that has written one file, with its agent and the controllers. */
-async function arrange({ hasStore = true, pauseOnDrain = false } = {}) {
-  const world = new AgentWorld();
+async function arrange({ hasStore = true, pauseOnDrain = false, world = new AgentWorld() } = {}) {
   const { client, clock, random, logger, files } = world;
   const ending = new AbortController();
   onTestFinished(() => {
@@ -106,6 +107,34 @@ test.each(["store.put", "executor.cancel", "api.request PUT"])(
     expect(await notes()).toBe("precious");
   },
 );
+
+/** Lets a client change the spec after the agent has stored a status with this value, but before the agent receives the response. */
+function changeBeforeResponse(world: AgentWorld, value: string, spec: Partial<RunSpec>): void {
+  world.holdResult = (point, result) => {
+    if (point !== "api.request PUT" || !JSON.stringify(result).includes(value)) return undefined;
+    world.holdResult = () => undefined;
+    return world.client
+      .of(runs)
+      .patch({ name, namespace }, { spec })
+      .then(() => sleep(world.clock, 100));
+  };
+}
+
+test("a pause is not lost if it overtakes the response to the status Ready", async () => {
+  const world = new AgentWorld();
+  changeBeforeResponse(world, '"phase":"Ready"', { paused: true });
+  const { reaches } = await arrange({ world });
+  await reaches("Paused");
+  expect((await world.status(name)).snapshot).toBeDefined();
+});
+
+test("a failed pause is tried again if a change overtakes the response to the status PauseFailed", async () => {
+  const { world, setPaused } = await arrange({ hasStore: false });
+  changeBeforeResponse(world, '"reason":"PauseFailed"', { timeout: "1h" });
+  await setPaused(true);
+  await world.until(async () => (await world.status(name)).observedGeneration === 3);
+  expect((await world.status(name)).reason).toBe("PauseFailed");
+});
 
 test("a session with pauseOnDrain is paused when its Pod starts to drain", async () => {
   const { world, pod, reaches } = await arrange({ pauseOnDrain: true });

@@ -46,9 +46,17 @@ export class Attempt {
     this.layout = layoutOf(deps, run, Math.max(1, this.number));
   }
 
+  /**
+   * Records the response to a status write. The watch can deliver a later change of the spec before that response, and does not
+   * deliver it again.
+   */
+  noteWrite(run: Run): void {
+    if ((run.metadata.generation ?? 0) >= (this.run.metadata.generation ?? 0)) this.run = run;
+  }
+
   /** Takes the attempt number from the Run that the claim stored. */
   markClaimed(run: Run): void {
-    this.run = run;
+    this.noteWrite(run);
     this.number = run.status?.attempt ?? this.number;
     this.layout = layoutOf(this.#deps, run, this.number);
   }

@@ -76,7 +76,7 @@ async function runChunk(
   async function checkpoint(chunk: ChunkReport): Promise<void> {
     const isDone = ({ status }: Run) => status?.chunk !== undefined;
     const written = await writeStatus(context, attempt, () => ({ type: "CHECKPOINT", chunk }), isDone);
-    if (written.kind === "written") attempt.run = written.run;
+    if (written.kind === "written") attempt.noteWrite(written.run);
   }
   const needingStore = <T>(transfer: (store: ArtifactStore) => Promise<T>) =>
     withStore(context, attempt.run, signal, (opened) =>

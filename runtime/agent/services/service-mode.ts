@@ -72,7 +72,7 @@ export class ServiceMode implements RunMode {
     const write = async (eventAt: (now: number) => RunEvent, isDone: (live: Run) => boolean) => {
       if (isDone(run)) return true;
       const written = await writeStatus(this.#context, attempt, eventAt, isDone);
-      if (written.kind === "written") attempt.run = written.run;
+      if (written.kind === "written") attempt.noteWrite(written.run);
       return written.kind === "written";
     };
     return new ServiceHost((changed) => create(base, changed), {

@@ -46,7 +46,7 @@ async function reportFailure(context: AttemptContext, attempt: Attempt, message:
   const eventAt = (now: number) => ({ type: "PAUSE_FAILED", message, generation, now }) as const;
   try {
     const written = await writeStatus(context, attempt, eventAt, hasPauseRequestFailed);
-    if (written.kind === "written") attempt.run = written.run;
+    if (written.kind === "written") attempt.noteWrite(written.run);
     return written.kind === "written";
   } catch (error) {
     context.life.throwIfAborted();

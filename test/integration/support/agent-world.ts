@@ -64,6 +64,8 @@ export class AgentWorld {
   watcher: Watcher = () => {};
   /** Called before each port call. If it returns a promise, the call waits for it and fails if it rejects. */
   hold: (point: string, args: readonly unknown[]) => Promise<void> | undefined = () => undefined;
+  /** Like `hold`, but the call has taken effect, and only its result is delayed. */
+  holdResult: (point: string, result: unknown) => Promise<unknown> | undefined = () => undefined;
   /** The Pod whose agent is started next. */
   identity = pod;
   hasStore = true;
@@ -168,6 +170,8 @@ export class AgentWorld {
           if (hold !== undefined) await hold;
           if (!alive.yes) throw dead();
           const result: unknown = await Reflect.apply(member, target, args);
+          const heldResult = this.holdResult(point, result);
+          if (heldResult !== undefined) await heldResult;
           if (!alive.yes) throw dead();
           this.watcher(point, "after");
           if (!alive.yes) throw dead();
