@@ -12,10 +12,10 @@ interface Benchmark {
 const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   actions: () => import("./actions.ts"),
   archive: () => import("./archive.ts"),
+  argo: () => import("./argo.ts"),
   console: () => import("./console.ts"),
   containment: () => import("./containment.ts"),
   e2b: () => import("./e2b.ts"),
-  executor: () => import("./executor.ts"),
   functions: () => import("./functions.ts"),
   interpreter: () => import("./interpreter.ts"),
   logs: () => import("./logs.ts"),

@@ -48,9 +48,10 @@ export interface Sighting<T> {
   readonly ms: number;
 }
 
-type Phased = KubeObject & {
+export type Phased = KubeObject & {
   readonly spec: object;
-  readonly status?: { readonly phase?: string; readonly completionTime?: string };
+  /** Argo Workflows sets `finishedAt`. */
+  readonly status?: { readonly phase?: string; readonly completionTime?: string; readonly finishedAt?: string };
 };
 
 /** Creates objects and follows them all with a single watch. */
@@ -79,7 +80,8 @@ export async function follower<T extends Phased>(
         waiting.set(name, (object) => {
           seen.push({ object, ms: performance.now() - begun });
           if (object.status?.phase === phase) resolve(seen);
-          else if (object.status?.completionTime) reject(new Error(`${name}: ${JSON.stringify(object.status)}`));
+          else if (object.status?.completionTime ?? object.status?.finishedAt)
+            reject(new Error(`${name}: ${JSON.stringify(object.status)}`));
         });
         const object = { metadata: { name, namespace }, spec } as T;
         creations.run(() => client.of(resource).create(object), ending.signal).catch(reject);

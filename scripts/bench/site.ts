@@ -26,7 +26,7 @@ export interface Site {
 
 const components =
   /kruntimes\.mjs (agent|executor|scheduler|controller|webhook|run-extension-api) |\/(kube-apiserver|etcd) /;
-const componentOf = (command: string) => components.exec(command)?.slice(1).find(Boolean);
+export const componentOf = (command: string): string | undefined => components.exec(command)?.slice(1).find(Boolean);
 
 export async function openSite(isLocal: boolean, image: string, ending: AsyncDisposableStack): Promise<Site> {
   const namespace = `kruntimes-bench-${process.pid}`;
