@@ -72,6 +72,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
   ],
   lifecycle: long("lifecycle"),
   chaos: ["test/extended/cluster/chaos*", "test/cluster/chaos/**"],
+  month: [...long("month"), "scripts/install.sh", "controllers/{retention,workflow-schedule}/**"],
   soak: ["test/extended/cluster/soak*", "{kube,lib/agent-link}/**"],
 };
 
