@@ -85,7 +85,9 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, JobConte
     const since = firstSeen(context, child);
     if (!context.hasPassed(since + recordChildAfterMs)) return undefined;
     const isContinued = child.metadata.name === job.opened?.batch?.name;
-    const startTime = isContinued ? timestamp(context.now) : (child.metadata.creationTimestamp ?? timestamp(since));
+    // `creationTimestamp` has only whole seconds.
+    const childStart = child.status?.startTime ?? child.metadata.creationTimestamp ?? timestamp(since);
+    const startTime = isContinued ? timestamp(context.now) : childStart;
     const wait = kindOf(context).wait?.(child);
     return { startTime, ...(wait && { wait }) };
   },
