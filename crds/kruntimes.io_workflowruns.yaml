@@ -1376,7 +1376,7 @@ spec:
                         pattern: ^[-.A-Za-z0-9]{1,128}@sha256:[0-9a-f]{64}$
                         maxLength: 200
                       moves:
-                        description: The most recent moves of this attempt to another Pod.
+                        description: The most recent moves of the job's files to another Pod.
                         type: array
                         maxItems: 4
                         x-kubernetes-list-type: atomic

@@ -318,7 +318,7 @@ export const JobStatus = Type.Object({
   ),
   moves: Type.Optional(
     AtomicList(JobMove, {
-      description: "The most recent moves of this attempt to another Pod.",
+      description: "The most recent moves of the job's files to another Pod.",
       maxItems: maxJobMoves,
     }),
   ),

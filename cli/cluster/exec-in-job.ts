@@ -24,7 +24,10 @@ export async function execInJob(
 ): ReturnType<typeof followRun> {
   const { client, namespace } = cluster;
   const owner = await client.of(workflowRuns).get({ name: bareName(workflowRuns, runName), namespace });
-  const [id, { phase, steps, workflowRunName, attempt = 1, collision = 0, opened }] = selectJob(owner, job);
+  const [id, { phase, steps, workflowRunName, attempt = 1, collision = 0, opened }] = selectJob(
+    owner,
+    job?.split("/")[0],
+  );
   const unavailable = (why: string | undefined, advice: string) =>
     new CliError(`cannot run a command in job "${id}", because ${why}`, { advice, exitCode: exitCodes.refused });
   if (workflowRunName !== undefined)
@@ -38,7 +41,7 @@ export async function execInJob(
   if (found === undefined || why !== undefined)
     throw unavailable(
       why,
-      "By default, a job's files are kept for up to an hour, unless the job is isolated. To keep files longer, store them as artifacts.",
+      "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod. To keep files longer, store them as artifacts.",
     );
   const spec = {
     runtime: found.spec.runtime,
@@ -57,9 +60,8 @@ function selectJob({ metadata, status }: WorkflowRun, wanted: string | undefined
   if (matching[0] !== undefined && matching.length === 1) return matching[0];
   const problem =
     matching.length > 0 ? "several failed jobs" : `no failed job${wanted === undefined ? "" : ` "${wanted}"`}`;
-  const ids = (matching.length > 0 ? matching : jobs).map(([id]) => id);
+  const ids = (matching.length > 0 ? matching : jobs.filter(([, { phase }]) => hasEnded(phase))).map(([id]) => id);
   throw new CliError(`WorkflowRun ${metadata.name} has ${problem}`, {
-    advice:
-      ids.length > 0 ? `Use --job to select one of these jobs: ${listOf(ids)}.` : "The run has not started any job.",
+    advice: ids.length > 0 ? `Use --job to select one of these jobs: ${listOf(ids)}.` : "No job has finished yet.",
   });
 }

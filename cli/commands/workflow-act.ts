@@ -329,7 +329,7 @@ function parametersOf(action: WorkflowActionVerb, flags: Flags): Partial<Workflo
         advice: "Specify only one of them.",
       });
     }
-    return { retry: { ...rerunParameters(job), ...settings } };
+    return { retry: { ...rerunParameters(job, fromFailedStep && !restartSuccessful), ...settings } };
   }
   if (restartSuccessful && nodeFieldSelector === undefined) {
     throw new CliError("--restart-successful requires --node-field-selector", {

@@ -123,7 +123,7 @@ export function reopen(
   fields: JobFields,
   { endedAs, runAttempt, matrixAttempt, batch, call, continuation }: Reopening,
 ): JobFields {
-  const { attempt, matrix, former, artifacts } = fields;
+  const { attempt, matrix, former, artifacts, moves } = fields;
   const opened = {
     runAttempt,
     attempt: Math.max((attempt ?? 0) + 1, matrixAttempt ?? 0),
@@ -135,7 +135,7 @@ export function reopen(
   return {
     ...((attempt ?? matrixAttempt) !== undefined && { attempt: opened.attempt }),
     opened,
-    ...(continuation && { steps: continuation.steps, ...(artifacts && { artifacts }) }),
+    ...(continuation && { steps: continuation.steps, ...(artifacts && { artifacts }), ...(moves && { moves }) }),
     ...(history.length > 0 && { attempts: history }),
     ...(former !== undefined && { former }),
     ...(matrix !== undefined && { matrix }),

@@ -1,9 +1,9 @@
 /** A user inspects a failed job, fixes it, and continues it from the failed step. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runtimes, workflowRuns } from "#api/resources.ts";
+import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { bashRuntime, claim, TestCluster, workflowRun } from "./support/cluster.ts";
+import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
@@ -54,4 +54,32 @@ test("a step is retried only for the exit codes that it lists", async () => {
   const steps = [{ name: "fetch", retry, run: 'exit "$KRUNTIME_ATTEMPT"' }];
   await cluster.create(workflowRuns, workflowRun("codes", { a: { "runs-on": "bash", steps } }));
   expect((await ended("codes", 1))?.jobs?.a?.steps).toMatchObject([{ attempt: 3, exitCode: 3 }]);
+});
+
+test("--job with --from-failed-step keeps the successful instances of a matrix", async () => {
+  const steps = [
+    { name: "reboot", run: "echo rebooted ${{ matrix.host }}" },
+    { name: "check", run: "test ${{ matrix.host }}-${{ run.attempt }} != b-1" },
+  ];
+  const strategy = { "fail-fast": false, matrix: { host: ["a", "b"] } };
+  await cluster.create(workflowRuns, workflowRun("fleet", { patch: { "runs-on": "bash", strategy, steps } }));
+  await ended("fleet", 1);
+  await krt("workflow", "retry", "fleet", "--job", "patch", "--from-failed-step");
+  expect(await ended("fleet", 2)).toMatchObject({ phase: "Succeeded" });
+  const { out } = await krt("logs", "workflowrun/fleet");
+  expect(out.match(/rebooted \w/g)?.sort()).toEqual(["rebooted a", "rebooted b"]);
+});
+
+test("exec offers only the jobs in which it can run, and names the child run of a call", async () => {
+  const gated = { "runs-on": "bash", steps: [{ name: "gate", suspend: {} }] };
+  const failing = { "runs-on": "bash", steps: [{ run: "false" }] };
+  await cluster.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs: { failing } } });
+  await cluster.create(workflowRuns, workflowRun("outer", { gated, call: { uses: "inner" } }));
+  await cluster.create(workflowRuns, workflowRun("waiting", { gated }));
+  const { status } = await cluster.until(workflowRuns, "outer", (run) => run.status?.jobs?.call?.phase === "Failed");
+  await cluster.until(workflowRuns, "waiting", (run) => run.status?.jobs?.gated?.phase === "Suspended");
+  expect((await krt("workflow", "exec", "outer", "--job", "call/failing", "--", "true")).err).toContain(
+    `child run, ${status?.jobs?.call?.workflowRunName}`,
+  );
+  expect((await krt("workflow", "exec", "waiting", "--", "true")).err).toContain("No job has finished yet");
 });

@@ -161,7 +161,7 @@ test.each(["small", "large"])(
     ]);
     expect((await world.user.of(workflowRuns).get(metadata)).status?.jobs?.build).toMatchObject({
       attempt: 2,
-      moves: [{ reason: "PodDeletion" }],
+      moves: [{ reason: "PodDeletion" }, { reason: "PodDeletion" }],
       steps: [{}, {}, {}, { outputs: { color: "green" } }],
     });
   },

@@ -41,7 +41,7 @@ export interface StopOptions extends ActionOptions, GateSelection {
 
 /** Options for retrying a WorkflowRun. Set at most one of `job`, `allJobs` and `nodeFieldSelector`. */
 export interface RetryOptions extends ActionOptions {
-  /** Reruns this job or matrix instance even if it succeeded, with the jobs that depend on it. */
+  /** Reruns this job or matrix instance, with the jobs that depend on it. Successful work is kept only with `fromFailedStep`. */
   readonly job?: string | undefined;
   /** Reruns all jobs, including those that succeeded. */
   readonly allJobs?: boolean | undefined;
@@ -126,7 +126,7 @@ function retryOf({
   return {
     ...selectionOf({ nodeFieldSelector }),
     ...(restartSuccessful && { restartSuccessful }),
-    ...((job !== undefined || allJobs) && rerunParameters(job)),
+    ...((job !== undefined || allJobs) && rerunParameters(job, fromFailedStep)),
     ...(failedItems && { failedItems }),
     ...(fromFailedStep && { fromFailedStep }),
     ...(inputs && { inputs }),

@@ -101,11 +101,12 @@ class AsyncWorkflowActionMethods(AsyncFeature):
         `job` reruns one job or matrix instance even if it succeeded, and `all_jobs` reruns every job.
         `node_field_selector` retries only the matching jobs, and `restart_successful` includes those that
         succeeded. `failed_items` runs only the failed and unfinished items of jobs with `batch`.
-        `from_failed_step` continues each failed job from its failed step, with its existing files.
+        `from_failed_step` continues each failed job from its failed step, with its existing files. With it,
+        `job` keeps the instances that succeeded.
         `inputs` changes the values of inputs. Raises `ActionError` if the run has not finished, or if
         there is nothing to retry.
         """
-        retry = retry_selection(job, all_jobs, node_field_selector, restart_successful)
+        retry = retry_selection(job, all_jobs, node_field_selector, restart_successful, from_failed_step)
         retry |= without_none(failedItems=failed_items or None, fromFailedStep=from_failed_step or None)
         retry |= without_none(inputs=None if inputs is None else dict(inputs))
         return await perform_action(self._api, "Retry", name, retry, wait, timeout_seconds)

@@ -106,11 +106,14 @@ def job_selector(job: str) -> str:
     return _term("name" if "." in job else "job", job)
 
 
-def retry_selection(job: str | None, all_jobs: bool, selector: str | None, restart_successful: bool) -> dict[str, Any]:
+def retry_selection(
+    job: str | None, all_jobs: bool, selector: str | None, restart_successful: bool, from_failed_step: bool
+) -> dict[str, Any]:
     if (job is not None) + all_jobs + (selector is not None) > 1:
         raise TypeError("job, all_jobs and node_field_selector cannot be combined; set only one of them")
     if job is not None:
-        return {"nodeFieldSelector": job_selector(job), "restartSuccessful": True}
+        selector = job_selector(job)
+        restart_successful = restart_successful or not from_failed_step
     if all_jobs:
         return {"nodeFieldSelector": "type=Job", "restartSuccessful": True}
     return without_none(nodeFieldSelector=selector, restartSuccessful=restart_successful or None)
