@@ -35,5 +35,5 @@ export function fieldPath(...segments: readonly PathSegment[]): string {
 
 /** Formats an error as one line: `path: message. Advice.` */
 export function formatFieldError({ path, message, advice }: FieldError): string {
-  return advice === undefined ? `${path}: ${message}` : `${path}: ${message}. ${advice}`;
+  return advice === undefined ? `${path}: ${message}` : `${path}: ${message.replace(/(?<!\.)\.$/, "")}. ${advice}`;
 }

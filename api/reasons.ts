@@ -83,8 +83,8 @@ const failures = {
     "Add the Secret or ConfigMap to spec.secrets or spec.configMaps of the Runtime, and check that it has the required keys. For a token, check spec.identity of the Runtime and the permission of its agent.",
   ],
   WorkspaceLost: [
-    "The Pod that held the workspace no longer exists, so the workspace's files are lost.",
-    "Create a new workspace. In a workflow, retry the job.",
+    "The Pod that held the workspace no longer exists, so any files that were not saved are lost.",
+    "Restore the workspace if it was saved, or create a new one. In a workflow, retry the job.",
   ],
   InvalidResources: [
     "The Run's resource requests can never be satisfied.",
@@ -327,7 +327,7 @@ const action = {
   NothingToStop: ["No active gate matches the selector.", "Correct the selector, or omit it."],
   NothingToRetry: [
     "There are no jobs to retry.",
-    "To rerun a job that succeeded, use krt workflow retry NAME --job JOB.",
+    "To repeat all steps of a job that succeeded, use krt workflow retry NAME --job JOB.",
   ],
   NothingToSkip: [
     "The Skip action selects no failed or cancelled job of a top-level run.",

@@ -44,3 +44,6 @@ export function hasEnded(phase: WorkflowRunPhase | JobPhase | StepPhase | undefi
  */
 export const isUnconfirmed = (step: { readonly startTime?: string; readonly completionTime?: string }): boolean =>
   step.startTime === undefined && step.completionTime === undefined;
+
+/** The status message of a waiting gate that has no `message`. */
+export const defaultGateMessage = "waiting to be resumed";

@@ -75,7 +75,7 @@ test.each<[string, WorkflowRunStatus | undefined, WorkflowRunStatus, string | un
   [
     "several do, and one does already",
     gates({ a: gate("Suspended") }),
-    gates({ a: gate("Suspended"), b: gate("Suspended"), c: gate("Suspended") }),
+    gates({ a: gate("Suspended"), b: gate("Suspended", "waiting to be resumed"), c: gate("Suspended") }),
     "gate b/approve (and 1 more) is waiting to be resumed",
   ],
   ["a gate waits as before", gates({ a: gate("Suspended") }), gates({ a: gate("Suspended") }), undefined],

@@ -4,7 +4,7 @@ import type { RunStatus } from "#api/kinds/run.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { Condition, KubeObject } from "#api/meta.ts";
 import type { Reason } from "#api/reasons.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { defaultGateMessage, hasEnded } from "#api/workflow-phases.ts";
 import { apiVersionOf } from "#kube/builtin.ts";
 import type { Recorder } from "#kube/ports.ts";
 import type { ResourceType } from "#kube/resource.ts";
@@ -68,7 +68,7 @@ export function gatesWait(old: WorkflowRunStatus | undefined, status: WorkflowRu
   const fresh = waitingGates(status).filter(({ name }) => !before.has(name));
   const [first] = fresh;
   if (first === undefined || hasEnded(status.phase)) return undefined;
-  const asks = first.message === undefined ? "" : `: ${first.message}`;
+  const asks = first.message === undefined || first.message === defaultGateMessage ? "" : `: ${first.message}`;
   const more = fresh.length === 1 ? "" : ` (and ${fresh.length - 1} more)`;
   return {
     type: "Normal",

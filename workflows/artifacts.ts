@@ -92,7 +92,7 @@ export function resolveReference(
     if (second !== undefined)
       return failure(
         "ArtifactAmbiguous",
-        `${where(name)}, but jobs "${found.id}" and "${second.id}" both produced an artifact with that name; to download from every instance, use jobs.${producer}.instances.*.artifacts${isPattern ? "" : `.${name}`}`,
+        `${where(name)}, but jobs "${found.id}" and "${second.id}" both produced an artifact with that name; to download from every instance in a step, use jobs.${producer}.instances.*.artifacts${isPattern ? "" : `.${name}`}`,
       );
     inputs.push({ ref, path: isPattern ? `${path}/${name}` : path });
   }

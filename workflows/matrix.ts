@@ -35,7 +35,7 @@ export function instancesOf(job: string, matrix: MatrixPlan, values: ContextValu
     }
   }
   const result = evaluateValueTemplate(matrix.value, values);
-  if (!result.ok) return failed(result.message);
+  if (!result.ok) return failed(result.message, [], "Check the values that the matrix is computed from.");
   const expanded = expandMatrix(job, result.value, matrix);
   if (expanded.ok || !expandMatrix(job, result.value, { allowEmpty: true }).ok) return expanded;
   return { ...expanded, advice: "To accept an empty matrix, set strategy.allow-empty to true." };

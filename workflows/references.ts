@@ -120,7 +120,13 @@ export function compileSingleArtifact(
   if ("input" in source) return { ...source, path: "" };
   if ("message" in source) errors.push(invalid(field, source.message, source.advice));
   else if (source.name === undefined || source.perInstance) {
-    errors.push(invalid(field, `"${from}" does not name one artifact`, "Use jobs.JOB.artifacts.NAME."));
+    errors.push(
+      invalid(
+        field,
+        `"${from}" does not name one artifact`,
+        "Use jobs.JOB.artifacts.NAME. To pass several artifacts, gather them in a job that stores them as one folder.",
+      ),
+    );
   } else {
     const name = compileTemplate(source.name, scope, field);
     errors.push(...name.errors);

@@ -25,6 +25,8 @@ const conditions: readonly (readonly [before: RegExp, after: RegExp])[] = [
   [/(?:\w\(| = )!?$/, /^ \? /],
 ];
 const assignment = [/^\s*(?:const |let )?\w+ = $/, /^;? *$/] as const;
+/** Python spells its Booleans with a capital letter, but a Boolean input arrives in lowercase. */
+const capitalized = [/$/, /^ *[!=]==? *["'](?:True|False)["']/] as const;
 
 /** The number of characters to examine on each side of an expression. */
 const contextLength = 200;
@@ -59,7 +61,7 @@ function warningsOf({ run = "", shell }: StepSpec, path: string, inputs: Definit
         .split("\n")
         .at(-1) ?? "";
     const [after = ""] = run.slice(end, end + contextLength).split(/\r?\n/);
-    const forms = isBoolean && !parsesBooleans ? [...conditions, assignment] : conditions;
+    const forms = isBoolean ? [...conditions, capitalized, ...(parsesBooleans ? [] : [assignment])] : conditions;
     return !/^\s*(?:#|\/\/)/.test(before) && forms.some(([left, right]) => right.test(after) && left.test(before));
   }
 
@@ -69,7 +71,7 @@ function warningsOf({ run = "", shell }: StepSpec, path: string, inputs: Definit
     .map(({ start, end }) => {
       const written = run.slice(start, end).replace(/\s+/g, " ");
       return located(path, run, start, {
-        message: `this value is a string, so "false" and "0" count as true; write ${written} == "true"`,
+        message: `this value is a string such as "false" or "0", not a Boolean; write ${written} == "true"`,
         advice: 'To test a number, convert it first. To test whether the value is empty, compare it with "".',
       });
     });

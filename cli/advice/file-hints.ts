@@ -1,5 +1,6 @@
 /** Hints for a failed command that was given a local file in the wrong way. */
 import { type Command, CommanderError } from "commander";
+import { StatusError } from "#kube/transport.ts";
 import type { Environment } from "../environment.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { shellWord } from "../output/shell-word.ts";
@@ -47,8 +48,11 @@ export function wrongFlagHint({ command, error }: Failure): string | undefined {
   return right && `Use ${right} instead of ${flag}.`;
 }
 
+const isInvalid = (error: unknown): boolean =>
+  error instanceof StatusError ? error.code === 422 : error instanceof Error && isInvalid(error.cause);
+
 /** For `krt ci.yaml`, and for a file in place of the last argument of a command that reads files only with a flag. */
-export async function missingFlagHint({ command, exitCode }: Failure, deps: Deps): Promise<string | undefined> {
+export async function missingFlagHint({ command, exitCode, error }: Failure, deps: Deps): Promise<string | undefined> {
   if (command.parent === null) {
     const file = await firstLocal(command.args.slice(0, 1), deps);
     const line = file && commandFor(file, deps);
@@ -57,8 +61,9 @@ export async function missingFlagHint({ command, exitCode }: Failure, deps: Deps
   const [flag, { registeredArguments: declared }] = [fileFlag(command), command];
   if (flag === undefined || declared.at(-1)?.variadic !== false) return undefined;
   const file = await firstLocal(command.args.slice(declared.length - 1), deps);
-  // A Workflow that was found and then failed can have the same name as a directory.
-  if (file === undefined || (exitCode === exitCodes.failed && !/[./\\]/.test(file))) return undefined;
+  // A Workflow that was found, and then failed or rejected its inputs, can have the same name as a directory.
+  const wasFound = exitCode === exitCodes.failed || isInvalid(error);
+  if (file === undefined || (wasFound && !/[./\\]/.test(file))) return undefined;
   return `${file} is on this machine. To use its contents, pass it as \`${flag} ${shellWord(file)}\`.`;
 }
 

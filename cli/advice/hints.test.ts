@@ -47,6 +47,12 @@ test.each(["workflow run release", "workflow run -f ci.yaml --no-such", "functio
   },
 );
 
+test("a Workflow with the name of a local folder gets a hint only if it was not found", async () => {
+  const rejected = (code: number, reason: string) => new StatusError(failure(code, reason, "rejected"));
+  expect(await hintOf("workflow run docker", {}, rejected(404, "NotFound"))).toContain("`-f docker`");
+  expect(await hintOf("workflow run docker", {}, rejected(422, "Invalid"))).toBeUndefined();
+});
+
 /** Returns the hint for a remote program that has failed with this output. */
 async function remoteHint(argv: readonly string[], stderr: string) {
   const { env } = fakeEnvironment(files);

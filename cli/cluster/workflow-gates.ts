@@ -1,6 +1,8 @@
 /** Shows the gates that a WorkflowRun is waiting for, and the commands that approve them. */
+
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
+import { defaultGateMessage } from "#api/workflow-phases.ts";
 import { printable } from "#sdk/text.ts";
 import type { Gate } from "#sdk/workflows/gates.ts";
 import { type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
@@ -62,7 +64,7 @@ export async function describeGate(
     ...asked.flatMap(([name]) => ["--set-output", `${name}=VALUE`]),
   ];
   return [
-    `${label} is waiting for approval${message && `: ${message}`}`,
+    `${label} is waiting for approval${message && message !== defaultGateMessage ? `: ${message}` : ""}`,
     ...outputs.flatMap(([name, { options, default: fallback }]) => {
       const note = fallback === undefined ? "" : ` (default: ${fallback})`;
       if (options !== undefined) return [`  The output ${name} must be one of: ${options.join(", ")}${note}`];

@@ -91,6 +91,8 @@ function parseBody(bytes: Buffer): unknown {
       return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER ? context?.source : value;
     });
   } catch (error) {
-    throw error instanceof SyntaxError ? reject("is not JSON; configure the sender to use application/json") : error;
+    throw error instanceof SyntaxError
+      ? reject("is not JSON; check its syntax, and that the sender does not encode it as a form")
+      : error;
   }
 }

@@ -111,6 +111,6 @@ function verifySignature(body: Buffer, header: string, secret: string): void {
   if (digest && timingSafeEqual(Buffer.from(digest, "hex"), createHmac("sha256", secret).update(body).digest())) return;
   const message = digest
     ? "the signature does not match the body; give the sender and the receiver the same secret"
-    : "the request has no valid X-Hub-Signature-256 header; configure a secret in the sender";
+    : "the request has no valid X-Hub-Signature-256 header; configure a secret in the sender, which must send sha256=HEX";
   throw new StatusError(failure(401, "Unauthorized", message));
 }

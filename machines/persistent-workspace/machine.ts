@@ -252,7 +252,7 @@ export const persistentWorkspaceMachine = setup({
     Lost: {
       tags: ["terminal"],
       description:
-        "The Pod is lost, and so are any files that are not saved. The workspace is never bound again, and is deleted once it has been unused for its TTL.",
+        "The Pod is lost, and so are any files that are not saved. The workspace is never bound again. Unless its cleanup policy is Retain, it is deleted once it has been unused for its TTL.",
       on: {
         ...followsSave,
         FINALIZER_LEFT: {

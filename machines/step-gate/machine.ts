@@ -1,6 +1,7 @@
 import { type SnapshotFrom, setup } from "xstate";
 import { StepStatus } from "#api/kinds/workflow-run.ts";
 import type { Reason } from "#api/reasons.ts";
+import { defaultGateMessage } from "#api/workflow-phases.ts";
 import { timestamp } from "#util/time.ts";
 import { withParent } from "../lib/flatten.ts";
 import type { StoredTypes } from "../lib/meta.ts";
@@ -37,7 +38,7 @@ export type StepGateEvent =
 
 /** Starts waiting, and records what the gate is waiting for. */
 function wait(fields: updates.StepFields, event: Extract<StepGateEvent, { type: "DUE" }>): updates.StepFields {
-  const { deadline, message = "waiting to be resumed", restriction, now } = event;
+  const { deadline, message = defaultGateMessage, restriction, now } = event;
   const gate = { ...(deadline !== undefined && { deadline }), ...(restriction && { restricted: true }) };
   return {
     ...fields,

@@ -472,7 +472,7 @@ test("nested Workflows and Actions are followed, rendered and read like other jo
   expect(lines((await krt("logs", "wfr/nested")).out)).toEqual(outputs);
   expect(lines((await krt("logs", "-f", "wfr/nested")).out)).toEqual(outputs);
   expect((await krt("workflow", "retry", "nested")).err).toMatch(
-    /\n {5}To rerun a job that succeeded, use krt workflow retry nested --job JOB\.\n$/,
+    /\n {5}To repeat all steps of a job that succeeded, use krt workflow retry nested --job JOB\.\n$/,
   );
 });
 
