@@ -8,7 +8,7 @@ trap "rm -rf '$place'" EXIT
 PATH=${PATH//"$root/node_modules/.bin:"/}
 export KUBECONFIG=
 git clone -q "$root" "$place/clone"
-tarball=$place/$(cd "$root" && npm pack --silent --pack-destination "$place" | tail -n 1)
+tarball=$(cd "$place" && "$root/node_modules/.bin/node" "$root/scripts/release/npm-package.ts")
 examples=$place/clone/examples/data-sharing
 
 # works KRT...: checks the main job, a persistent cluster, completion and logs.
