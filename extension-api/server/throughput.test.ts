@@ -1,5 +1,5 @@
 /**
- * Tests the factors that determine the log service's speed, over its real protocols. `npm run bench -- logs` prints the actual
+ * Tests the factors that determine the log service's speed, over its real protocols. `npm run bench -- --only logs` prints the actual
  * numbers.
  */
 import { createServer, type Server } from "node:http";

@@ -18,11 +18,9 @@ const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   e2b: () => import("./e2b.ts"),
   functions: () => import("./functions.ts"),
   interpreter: () => import("./interpreter.ts"),
-  logs: () => import("./logs.ts"),
   scale: () => import("./scale.ts"),
   scheduler: () => import("./scheduler.ts"),
   snapshots: () => import("./snapshots.ts"),
-  workflows: () => import("./workflows.ts"),
   "workspace-move": () => import("./workspace-move.ts"),
 };
 

@@ -7,10 +7,10 @@ import { promisify } from "node:util";
 import type { Command } from "commander";
 import { namesOf, wholeNumber } from "../options.ts";
 import { actions } from "./action-latency.ts";
-import { endToEnd } from "./logs/end-to-end.ts";
 import { bursts, coldStart } from "./parts/autoscaling.ts";
 import { batches } from "./parts/batches.ts";
 import { krtStartup } from "./parts/krt.ts";
+import { logs } from "./parts/logs.ts";
 import { backlog, idle, taskRuns, workflows } from "./parts/runs.ts";
 import { firstCommand, sessions } from "./parts/sessions.ts";
 import { stepRunner } from "./parts/step-runner.ts";
@@ -38,10 +38,7 @@ const onCluster: Record<string, (site: Site, table: Table, repeats: number, opti
   sessions,
   "first-command": firstCommand,
   actions: (site, table, repeats) => actions(site, table, { samples: 40, sizes: Array(repeats).fill(1) }),
-  async logs({ kubeconfig, image }, table, repeats) {
-    await using cleanup = new AsyncDisposableStack();
-    await endToEnd(table, { kubeconfig, image, repeats, delays: 30 }, cleanup);
-  },
+  logs,
   "cold-start": coldStart,
   idle: (site, table, _, options) => idle(site, table, options.idlePods),
 };

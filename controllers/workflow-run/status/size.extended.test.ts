@@ -25,8 +25,7 @@ class CountedRuns extends Map<string, Found<Run>> {
 }
 
 /**
- * Measures how many Runs a pass looks up between two yields, which determines how long it blocks other work. `npm run
- * bench -- workflows` prints the actual times.
+ * Measures how many Runs a pass looks up between two yields, which determines how long it blocks other work.
  */
 function effort(run: WorkflowRun, children: readonly Run[], workspaces: Parameters<typeof seenOf>[2]) {
   const seen = seenOf(run, children, workspaces);

@@ -3,7 +3,6 @@
  * kubeconfig.
  */
 
-import { dirname } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
@@ -11,102 +10,45 @@ import { type Pod, pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
-import { type CpuTimes, countCpu, type NameOf } from "../cpu.ts";
 import { poolOf } from "../pool.ts";
 import { connectTo, createNamespace } from "../setup.ts";
 import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
 import { median, poll } from "../timing.ts";
-import { messageOf } from "./recording.ts";
 
-interface EndToEndResult {
-  /** The printed output that was received. The log reports any output that the node removed before it was read. */
-  readonly printedMB: number;
-  readonly receivedMB: number;
-  /** Time from each Run's first record at its agent to the last record at the client. */
-  readonly seconds: number;
-  readonly cpu: CpuTimes;
-}
+/** A build log line of typical length. Longer lines repeat it. */
+const words = "compiling module 1234 of 5678 in 91 ms, warnings 0, cache miss; a line of a build as they all are; ";
+const messageOf = (bytes: number): string => words.repeat(Math.ceil(bytes / words.length)).slice(0, bytes);
+const printedBytes = 15e6;
 
-/**
- * Identifies a cluster's programs by command line. A local cluster is a single process that includes the API server and the
- * node.
- */
-const programs: readonly (readonly [name: string, pattern: RegExp])[] = [
-  ["agent", /kruntimes\S* agent /],
-  ["executor", /\bexecutor /],
-  ["run-extension-api", /run-extension-api/],
-  ["kube-apiserver", /kube-apiserver/],
-  ["kubelet", /kubelet/],
-  ["containerd", /containerd/],
-  ["local cluster", /krt\.mjs local/],
-];
-
-export const lineSizes: readonly number[] = [100, 1000, 8000];
-
-/** The flags of `npm run bench -- logs`. */
-export interface LogOptions {
-  readonly image: string;
-  readonly bytes?: readonly number[];
-  readonly mb?: number;
-  readonly runs?: number;
-  readonly oneByOne?: boolean;
-}
-
-interface Settings extends LogOptions {
-  /** The kubeconfig of a local cluster. Its directory appears in the command lines of the cluster's processes. */
-  readonly kubeconfig: string | undefined;
-  readonly repeats: number;
-  /** The number of samples of the latency. */
-  readonly delays: number;
-  /** Adds the higher percentiles and the CPU time of each component. */
-  readonly isDetailed?: boolean;
-}
-
-export async function endToEnd(table: Table, settings: Settings, cleanup: AsyncDisposableStack): Promise<void> {
-  const { kubeconfig, image, bytes = lineSizes, mb = 15, runs = 4, oneByOne, isDetailed } = settings;
+export async function logs({ kubeconfig, image }: Site, table: Table, repeats: number): Promise<void> {
+  await using cleanup = new AsyncDisposableStack();
   const { client } = connectTo(cleanup, kubeconfig);
   const site = { client, image, namespace: `kruntimes-bench-${process.pid}-logs` };
   await createNamespace(client, site.namespace, cleanup);
   await poolOf(site, "bench", 16, 1);
-  const bench = new EndToEnd(site, kubeconfig === undefined ? "" : dirname(kubeconfig));
-  for (let n = 0; n < settings.repeats; n++) {
-    const delays = await bench.delays(settings.delays);
-    if (isDetailed) table.addTimes("printed line to its reader", delays, { budget: "50 ms" });
-    else table.add("printed line to its reader, p50 ms", median(delays), { budget: "50 ms" });
-    for (const size of bytes) {
+  const bench = new EndToEnd(site);
+  for (let n = 0; n < repeats; n++) {
+    table.add("printed line to its reader, p50 ms", median(await bench.delays(30)), { budget: "50 ms" });
+    for (const size of [100, 1000, 8000]) {
       // A local cluster has no underlying log path to use as a baseline.
-      const floor = kubeconfig === undefined ? await bench.floor(size, mb * 1e6) : undefined;
-      const { printedMB, receivedMB, seconds, cpu } = await bench.throughput(size, mb * 1e6, runs, oneByOne);
-      const name = `log of one Pod, lines of ${size} bytes`;
-      table.add(`${name}, MB/s`, receivedMB / seconds, { floor, budget: "at least 20" });
-      if (!isDetailed) continue;
-      table.add(`${name}, % received`, (100 * receivedMB) / printedMB);
-      addCpuPerMB(table, name, cpu, receivedMB);
+      const floor = kubeconfig === undefined ? await bench.floor(size, printedBytes) : undefined;
+      const rate = await bench.throughput(size, printedBytes, 4);
+      table.add(`log of one Pod, lines of ${size} bytes, MB/s`, rate, { floor, budget: "at least 20" });
     }
   }
-}
-
-export function addCpuPerMB(table: Table, name: string, cpu: CpuTimes, megabytes: number): void {
-  for (const [program, ms] of cpu) if (ms > 0) table.add(`${name}, CPU ms per MB, ${program}`, ms / megabytes);
 }
 
 class EndToEnd {
   readonly #client: Client;
   readonly #namespace: string;
-  readonly #nameOf: NameOf;
   readonly #image: string;
   #count = 0;
 
-  /** @param directory appears in the command lines of all cluster processes. If empty, all processes on the machine match. */
-  constructor({ client, namespace, image }: Pick<Site, "client" | "namespace" | "image">, directory: string) {
+  constructor({ client, namespace, image }: Pick<Site, "client" | "namespace" | "image">) {
     this.#client = client;
     this.#namespace = namespace;
     this.#image = image;
-    this.#nameOf = (command, pid) => {
-      if (pid === process.pid) return "client";
-      return command.includes(directory) ? programs.find(([, pattern]) => pattern.test(command))?.[0] : undefined;
-    };
   }
 
   /**
@@ -114,25 +56,23 @@ class EndToEnd {
    * may print only 16 MiB at full speed. The lines are generated in advance, so that only log delivery is measured. The first
    * Run warms up the JIT compilers and is not counted.
    *
-   * @param oneByOne makes the client await each record, like the SDK, instead of each batch, like `krt`
+   * @returns MB per second
    */
-  async throughput(messageBytes: number, printed: number, count: number, oneByOne = false): Promise<EndToEndResult> {
+  async throughput(messageBytes: number, printed: number, count: number): Promise<number> {
     const lines = Math.ceil(printed / (messageBytes + 1));
     const made = '"$TMPDIR/lines"';
     const script = `yes '${messageOf(messageBytes)}' | head -n ${lines} > ${made}; sleep 0.5; cat ${made}`;
-    await this.#read(script, lines * (messageBytes + 1), oneByOne);
+    await this.#read(script, lines * (messageBytes + 1));
     await quiet();
-    const used = countCpu(this.#nameOf);
     let received = 0;
     let seconds = 0;
     for (let n = 0; n < count; n++) {
-      const read = await this.#read(script, lines * (messageBytes + 1), oneByOne);
+      const read = await this.#read(script, lines * (messageBytes + 1));
       received += read.received;
       seconds += read.seconds;
       await quiet();
     }
-    const printedMB = (count * lines * (messageBytes + 1)) / 1e6;
-    return { printedMB, receivedMB: received / 1e6, seconds, cpu: used() };
+    return received / 1e6 / seconds;
   }
 
   /**
@@ -166,11 +106,7 @@ class EndToEnd {
    *
    * @returns the bytes received, and the seconds from the first byte at the agent to the last byte at the client
    */
-  async #read(
-    script: string,
-    printed: number,
-    oneByOne: boolean,
-  ): Promise<{ readonly received: number; readonly seconds: number }> {
+  async #read(script: string, printed: number): Promise<{ readonly received: number; readonly seconds: number }> {
     const run = await this.#start(script);
     // Until the start time is known, the log is read from a minute earlier, which would include the previous Run.
     await poll("the Run", async () => (await this.#client.of(runs).get(run)).status?.startTime !== undefined);
@@ -184,8 +120,7 @@ class EndToEnd {
       // Reading the clock for every line would take a tenth of the client's time.
       if (received >= printed) lastMs = Date.now();
     };
-    if (oneByOne) for await (const item of await this.#follow(run).stream()) take(item);
-    else for await (const items of await this.#follow(run).batches(undefined, "last")) items.forEach(take);
+    for await (const items of await this.#follow(run).batches(undefined, "last")) items.forEach(take);
     lastMs ||= Date.now();
     return { received, seconds: (lastMs - firstMs) / 1000 };
   }
@@ -208,8 +143,8 @@ class EndToEnd {
   }
 
   #follow({ name, namespace }: { readonly name: string; readonly namespace: string }) {
-    const logs = createLogs({ transport: this.#client.transport, clock: systemClock, random: systemRandom });
-    return logs.getLogs(namespace, name, { follow: true, cursor: fromStart });
+    const reader = createLogs({ transport: this.#client.transport, clock: systemClock, random: systemRandom });
+    return reader.getLogs(namespace, name, { follow: true, cursor: fromStart });
   }
 }
 
