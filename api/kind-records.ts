@@ -364,7 +364,7 @@ const workflowAction = defineKind({
   resource: resources.workflowActions,
   shortNames: ["wfa"],
   description:
-    "A WorkflowAction asks the workflow controller to suspend, resume, stop, terminate or retry a WorkflowRun.",
+    "A WorkflowAction asks the workflow controller to suspend, resume, stop, terminate or retry a WorkflowRun, or to skip a job.",
   columns: [
     text("Target", ".spec.workflowRef.name", "The WorkflowRun."),
     text("Action", ".spec.action", "Action that is requested."),

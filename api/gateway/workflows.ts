@@ -63,7 +63,7 @@ export const WorkflowRunInfo = Model(
     ...explanation,
     outputs: Values("The outputs of the Workflow."),
     jobs: MapOf(JobInfo, { description: "The jobs, by ID." }),
-    gates: Type.Array(Gate, { description: "The waiting gates of this run, without those of called Workflows." }),
+    gates: Type.Array(Gate, { description: "The waiting gates of this run, without the gates of called Workflows." }),
     artifacts: Type.Array(JobArtifact, { description: "The artifacts that the jobs have stored." }),
     startTime: Type.Optional(Time("The time at which the run left the `Pending` phase.")),
     completionTime: Type.Optional(Time("The time at which the run finished.")),

@@ -55,7 +55,7 @@ spec:
         status: {}
       schema:
         openAPIV3Schema:
-          description: A WorkflowAction asks the workflow controller to suspend, resume, stop, terminate or retry a WorkflowRun.
+          description: A WorkflowAction asks the workflow controller to suspend, resume, stop, terminate or retry a WorkflowRun, or to skip a job.
           type: object
           required:
             - spec

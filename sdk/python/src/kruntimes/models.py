@@ -896,7 +896,7 @@ class WorkflowRunInfo:
     jobs: dict[str, JobInfo] = field(default_factory=dict)
     """The jobs, by ID."""
     gates: tuple[Gate, ...] = ()
-    """The waiting gates of this run, without those of called Workflows."""
+    """The waiting gates of this run, without the gates of called Workflows."""
     artifacts: tuple[JobArtifact, ...] = ()
     """The artifacts that the jobs have stored."""
     start_time: str | None = None
