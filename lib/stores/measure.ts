@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { BlockHash } from "./block-hash.ts";
 import { ArtifactInvalidError, type PutOptions, type StoredArtifact } from "./port.ts";
 import { abortable } from "./streams.ts";
 
@@ -11,12 +10,8 @@ export interface Measured {
 }
 
 /** @param path the path being stored. The error for too many bytes names its last segment. */
-export function measure(
-  path: string,
-  source: AsyncIterable<Uint8Array>,
-  { maxBytes, signal, hashesBlocks }: PutOptions,
-): Measured {
-  const hash = hashesBlocks ? new BlockHash() : createHash("sha256");
+export function measure(path: string, source: AsyncIterable<Uint8Array>, { maxBytes, signal }: PutOptions): Measured {
+  const hash = createHash("sha256");
   let digest = "";
   let sizeBytes = 0;
   async function* bytes() {
@@ -26,10 +21,10 @@ export function measure(
         const name = path.slice(path.lastIndexOf("/") + 1);
         throw new ArtifactInvalidError(`artifact "${name}" exceeds the limit of ${maxBytes} bytes`);
       }
-      await hash.update(chunk);
+      hash.update(chunk);
       yield chunk;
     }
-    digest = `sha256:${await hash.digest("hex")}`;
+    digest = `sha256:${hash.digest("hex")}`;
   }
   return { bytes: bytes(), result: () => ({ sizeBytes, digest }) };
 }

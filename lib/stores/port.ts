@@ -88,8 +88,6 @@ export interface PutOptions {
   readonly maxBytes: number;
   /** Aborting ends the upload with the signal's reason and leaves nothing behind. */
   readonly signal?: AbortSignal;
-  /** Computes the digest with `BlockHash`. That is faster, but users cannot verify it with `sha256sum`. */
-  readonly hashesBlocks?: boolean;
 }
 
 export interface StoredArtifact {

@@ -56,7 +56,7 @@ export async function storeWorkspace(
   name: string,
   signal: AbortSignal,
 ): Promise<string> {
-  const { digest } = await store.put(name, packSnapshot(workspace), { maxBytes, signal, hashesBlocks: true });
+  const { digest } = await store.put(name, packSnapshot(workspace), { maxBytes, signal });
   return `${name}@${digest}`;
 }
 
@@ -68,7 +68,7 @@ export async function loadWorkspace(
   signal: AbortSignal,
 ): Promise<void> {
   const ref = parseArchive(archive);
-  await unpackVerified(workspace, await store.open(ref.name), ref, { maxBytes, signal, hashesBlocks: true });
+  await unpackVerified(workspace, await store.open(ref.name), ref, { maxBytes, signal });
 }
 
 async function unpackVerified(
