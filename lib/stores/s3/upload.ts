@@ -1,14 +1,14 @@
 import { hash } from "node:crypto";
-import { Readable } from "node:stream";
 import { crc32 } from "node:zlib";
 import {
   AbortMultipartUploadCommand,
+  type CompletedPart,
+  CompleteMultipartUploadCommand,
   CreateMultipartUploadCommand,
   PutObjectCommand,
   type S3Client,
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
-import { Upload } from "@aws-sdk/lib-storage";
 import type { Measured } from "#stores/measure.ts";
 import { collecting } from "#util/garbage-collection.ts";
 import type { BucketSpec } from "./descriptor.ts";
@@ -29,8 +29,23 @@ export interface UploadDeps {
   readonly partChecksums: Optional;
 }
 
+interface Transfer extends UploadDeps {
+  readonly object: { readonly Bucket: string; readonly Key: string };
+  /** The requests that open and abort an upload do not use these options, so that no upload is left open. */
+  readonly options: { readonly abortSignal: AbortSignal } | undefined;
+}
+
+interface Part {
+  readonly number: number;
+  readonly chunks: readonly Uint8Array[];
+  readonly isLast: boolean;
+}
+
 /**
  * Stores bytes as one object, using a multipart upload for large data. A failed upload leaves nothing behind.
+ *
+ * The SDK's `Upload` is not used, because it allocates a buffer for every part, and its `abort()` lets requests continue.
+ *
  * @throws the source's error or the signal's reason unchanged, or StoreUnavailableError
  */
 export async function upload(
@@ -40,71 +55,119 @@ export async function upload(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const { spec } = deps;
-  let broken: unknown;
-  async function* bytes() {
+  const transfer = { ...deps, object: { Bucket: spec.bucket, Key: key }, options: signal && { abortSignal: signal } };
+  const parts = partsOf(collecting(source.bytes), partBytesOf(spec));
+  let sourceError: unknown;
+  async function nextPart(): Promise<Part | undefined> {
     try {
-      yield* collecting(source.bytes);
+      return (await parts.next()).value;
     } catch (error) {
-      broken = error;
+      sourceError = error;
       throw error;
     }
   }
-  // The iterator is only ended with `return`, so that no other error is mistaken for a source error.
-  const chunks = bytes();
-  const body = Readable.from({ [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) }, { highWaterMark: 1 });
   try {
-    await new Upload({
-      client: guarded(deps, signal),
-      params: { Bucket: spec.bucket, Key: key, Body: body },
-      partSize: spec.uploadPartSize ?? defaultPartBytes,
-      queueSize: spec.uploadConcurrency ?? defaultConcurrency,
-    }).done();
+    const unsent = [await nextPart()];
+    if (unsent[0]?.isLast) await putWhole(transfer, Buffer.concat(unsent[0].chunks));
+    else await putParts(transfer, async () => unsent.pop() ?? nextPart());
   } catch (error) {
     signal?.throwIfAborted();
-    throw broken ?? storeError(error, spec);
+    throw sourceError ?? storeError(error, spec);
   } finally {
-    chunks.return().catch(() => {}); // not awaited, because a hanging source would block this call too
+    parts.return(undefined).catch(() => {}); // not awaited, because a hanging source would block this call too
   }
 }
 
-/**
- * Wraps the client for `Upload`. Its `abort()` returns before cleanup and lets requests continue, so the signal is passed to
- * the requests instead, except those that open and close an upload.
- */
-function guarded({ client, checksums, partChecksums }: UploadDeps, signal: AbortSignal | undefined): S3Client {
-  const options = signal && { abortSignal: signal };
-  let takesCrc = false;
-  /** CRC32 is much cheaper than MD5, so use it if the response shows that the server supports it. */
-  const createWithCrc = async (plain: CreateMultipartUploadCommand) => {
-    const created = await client.send(new CreateMultipartUploadCommand({ ...plain.input, ChecksumAlgorithm: "CRC32" }));
-    takesCrc = created.ChecksumAlgorithm === "CRC32";
-    if (takesCrc) return created;
+const partBytesOf = (spec: BucketSpec): number => spec.uploadPartSize ?? defaultPartBytes;
+
+/** All parts except the last have exactly the given size, as some servers require. An empty source has one empty part. */
+async function* partsOf(bytes: AsyncIterable<Uint8Array>, partBytes: number): AsyncGenerator<Part, undefined> {
+  let chunks: Uint8Array[] = [];
+  let [number, free] = [1, partBytes];
+  for await (let chunk of bytes) {
+    while (chunk.length > free) {
+      yield { number: number++, chunks: [...chunks, chunk.subarray(0, free)], isLast: false };
+      [chunk, chunks, free] = [chunk.subarray(free), [], partBytes];
+    }
+    chunks.push(chunk);
+    free -= chunk.length;
+  }
+  yield { number, chunks, isLast: true };
+}
+
+async function putWhole({ client, checksums, object, options }: Transfer, body: Buffer): Promise<void> {
+  const input = { ...object, Body: body };
+  await checksums.use(
+    () => client.send(new PutObjectCommand({ ...input, ChecksumSHA256: hash("sha256", body, "base64") }), options),
+    () => client.send(new PutObjectCommand(input), options),
+  );
+}
+
+async function putParts(transfer: Transfer, nextPart: () => Promise<Part | undefined>): Promise<void> {
+  const { client, spec, object, options } = transfer;
+  const { id, takesCrc } = await openUpload(transfer);
+  const opened = { ...object, UploadId: id };
+  const completed: CompletedPart[] = [];
+  const errors: unknown[] = [];
+  async function sendParts(): Promise<void> {
+    const buffer = Buffer.allocUnsafe(partBytesOf(spec));
+    while (errors.length === 0) {
+      // Only the copy is kept during the request, so the chunks can be collected while they are young.
+      const part = await nextPart().then((next) => next && { number: next.number, body: join(next.chunks, buffer) });
+      if (part === undefined) return;
+      const fields = { PartNumber: part.number, ...(takesCrc && { ChecksumCRC32: crcOf(part.body) }) };
+      const sent = await client.send(new UploadPartCommand({ ...opened, ...fields, Body: part.body }), options);
+      completed[part.number - 1] = { ...fields, ETag: sent.ETag };
+    }
+  }
+  try {
+    // All requests must end first, because a server may keep a part that arrives after the abort.
+    const length = spec.uploadConcurrency ?? defaultConcurrency;
+    await Promise.all(Array.from({ length }, () => sendParts().catch((error: unknown) => errors.push(error))));
+    if (errors.length > 0) throw errors[0];
+    await client.send(
+      new CompleteMultipartUploadCommand({ ...opened, MultipartUpload: { Parts: completed } }),
+      options,
+    );
+  } catch (error) {
+    await abortUpload(transfer, id);
+    throw error;
+  }
+}
+
+/** CRC32 is much cheaper than MD5, so use it if the response shows that the server supports it. */
+function openUpload(transfer: Transfer): Promise<{ id: string | undefined; takesCrc: boolean }> {
+  const { client, partChecksums, object } = transfer;
+  const plain = async () => ({
+    id: (await client.send(new CreateMultipartUploadCommand(object))).UploadId,
+    takesCrc: false,
+  });
+  return partChecksums.use(async () => {
+    const created = await client.send(new CreateMultipartUploadCommand({ ...object, ChecksumAlgorithm: "CRC32" }));
+    if (created.ChecksumAlgorithm === "CRC32") return { id: created.UploadId, takesCrc: true };
     // It is unknown which checksums the server expects for the parts of that upload.
     partChecksums.giveUp();
-    await client.send(new AbortMultipartUploadCommand({ ...plain.input, UploadId: created.UploadId })).catch(() => {});
-    return client.send(plain);
-  };
-  const sendWithCrc = async ({ input }: UploadPartCommand) => {
-    const sum = Buffer.alloc(4);
-    sum.writeUInt32BE(crc32(input.Body as Uint8Array));
-    const checksum = { ChecksumCRC32: sum.toString("base64") };
-    return { ...(await client.send(new UploadPartCommand({ ...input, ...checksum }), options)), ...checksum };
-  };
-  const send = (command: Parameters<S3Client["send"]>[0]) => {
-    if (command instanceof CreateMultipartUploadCommand)
-      return partChecksums.use(
-        () => createWithCrc(command),
-        () => client.send(command),
-      );
-    if (command instanceof UploadPartCommand && takesCrc) return sendWithCrc(command);
-    // Report the original error. The sweep removes any leftovers.
-    if (command instanceof AbortMultipartUploadCommand) return client.send(command).catch(() => {});
-    if (!(command instanceof PutObjectCommand)) return client.send(command, options);
-    const checksum = hash("sha256", command.input.Body as Uint8Array, "base64");
-    return checksums.use(
-      () => client.send(new PutObjectCommand({ ...command.input, ChecksumSHA256: checksum }), options),
-      () => client.send(command, options),
-    );
-  };
-  return Object.assign(Object.create(client) as S3Client, { send });
+    await abortUpload(transfer, created.UploadId);
+    return plain();
+  }, plain);
+}
+
+/** Ignores errors, because the sweep removes any leftovers. */
+async function abortUpload({ client, object }: Transfer, id: string | undefined): Promise<void> {
+  await client.send(new AbortMultipartUploadCommand({ ...object, UploadId: id })).catch(() => {});
+}
+
+function join(chunks: readonly Uint8Array[], target: Buffer): Buffer {
+  let length = 0;
+  for (const chunk of chunks) {
+    target.set(chunk, length);
+    length += chunk.length;
+  }
+  return target.subarray(0, length);
+}
+
+function crcOf(body: Uint8Array): string {
+  const sum = Buffer.alloc(4);
+  sum.writeUInt32BE(crc32(body));
+  return sum.toString("base64");
 }
