@@ -87,6 +87,7 @@ export function withContainerSets(jobs: Jobs, settings: ArgoSettings): object {
     name: `artifact-${index}`,
     path: `${directory}/${path}`,
     archive: { none: {} },
+    mode: 0o644,
     s3: { ...settings.s3, key: `argo-benchmark/${from}` },
   });
   return specOf(jobs, settings, (job, jobName) => {
