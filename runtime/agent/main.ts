@@ -17,7 +17,7 @@ import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { LogSpool } from "#runtime/logs/spool.ts";
 import { createStreamSink } from "#runtime/logs/stream-sink.ts";
 import { noReferences } from "#runtime/references/port.ts";
-import { readMounted, systemReferences } from "#runtime/references/system-references.ts";
+import { cachingReader, systemReferences } from "#runtime/references/system-references.ts";
 import { createSystemGit, removeLeftClones } from "#runtime/source/system-git.ts";
 import { countedStore, type StoreErrors } from "#stores/counted.ts";
 import { openStore } from "#stores/drivers.ts";
@@ -61,7 +61,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
     namespace: flags.self.namespace,
     previousClusters: flags.previousClusters,
   };
-  const opened = await openStore(flags.store, { ...ports, owner, readSecret: readMounted });
+  const opened = await openStore(flags.store, { ...ports, owner, readSecret: cachingReader() });
   const storeErrors = { put: 0, open: 0, delete: 0, log: 0 };
   const store = opened && countedStore(opened, storeErrors);
   const { keptLogs } = flags;

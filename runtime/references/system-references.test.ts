@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from "node:fs/promises
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { systemReferences } from "./system-references.ts";
+import { cachingReader, systemReferences } from "./system-references.ts";
 
 let root = "";
 beforeAll(async () => {
@@ -34,6 +34,18 @@ test("reads the current values", async () => {
   await mount("db", "2", { password: "two" });
   await rm(join(directory, "..1"), { recursive: true });
   expect(await read("db")).toEqual({ password: "two" });
+});
+
+test("a caching reader sees a late Secret and a rotation at once, and reads each version only once", async () => {
+  const [reader, directory] = [cachingReader(), join(root, "secrets", "store")];
+  await mkdir(directory, { recursive: true });
+  expect((await reader(directory)).size).toBe(0);
+  for (const version of ["1", "2"]) {
+    await mount("store", version, { key: version });
+    const values = await reader(directory);
+    expect(String(values.get("key"))).toBe(version);
+    expect(await reader(directory)).toBe(values);
+  }
 });
 
 test("a missing object is empty, and an unlisted object is undefined", async () => {

@@ -1,4 +1,5 @@
 /** Adapter that reads {@link References} from mounted volumes. */
+import { realpathSync } from "node:fs";
 import { readdir, readFile, realpath, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { referencePaths } from "#api/pod-layout.ts";
@@ -20,8 +21,27 @@ export function systemReferences(root: string): References {
   };
 }
 
+/** Returns a reader for frequent calls. It reads the files again only if the kubelet has installed a new version. */
+export function cachingReader(): (directory: string) => Promise<ReferenceData> {
+  let last: { readonly version: string | undefined; readonly values: ReferenceData } | undefined;
+  return async (directory) => {
+    const version = versionOf(directory);
+    if (version === undefined || last?.version !== version) last = { version, values: await readMounted(directory) };
+    return last.values;
+  };
+}
+
+/** A Secret volume is in memory, so the thread pool would cost more than the call. */
+function versionOf(directory: string): string | undefined {
+  try {
+    return realpathSync.native(join(directory, current));
+  } catch {
+    return undefined; // reading the volume reports any error
+  }
+}
+
 /** The values of the Secret or ConfigMap that is mounted at a directory. */
-export async function readMounted(directory: string): Promise<ReferenceData> {
+async function readMounted(directory: string): Promise<ReferenceData> {
   for (let n = 1; ; n++) {
     try {
       return await readAll(directory);

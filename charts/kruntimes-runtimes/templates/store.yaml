@@ -84,6 +84,8 @@ spec:
               done &
               exec versitygw --port :7070 --health /health --quiet posix --sidecar /data/metadata /data/buckets
           env:
+            # Otherwise, every request needs a DNS lookup and a new connection.
+            - { name: VGW_KEEP_ALIVE, value: "true" }
             {{- range list "ACCESS_KEY_ID" "SECRET_ACCESS_KEY" }}
             - name: ROOT_{{ . }}
               valueFrom:

@@ -48,7 +48,7 @@ export async function startVersitygw(host = "127.0.0.1", sidecar?: string, paren
   const address = `${host}:${await freePort(host)}`;
   const server = spawn(
     `${built.stdout.trim()}/versitygw`,
-    ["--quiet", "--port", address, "posix", ...(sidecar ? ["--sidecar", sidecar] : []), root],
+    ["--quiet", "--keep-alive", "--port", address, "posix", ...(sidecar ? ["--sidecar", sidecar] : []), root],
     {
       env: { ROOT_ACCESS_KEY: keys.AWS_ACCESS_KEY_ID, ROOT_SECRET_KEY: keys.AWS_SECRET_ACCESS_KEY },
       stdio: ["ignore", "ignore", "inherit"],
