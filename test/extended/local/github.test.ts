@@ -44,6 +44,8 @@ const files: Record<string, string> = {
   ),
   "project/tox.py": 'import sys\nprint("called: tox", *sys.argv[1:])\n',
   "project/README.md": "# A project\n",
+  "project/Gemfile": "",
+  "project/gemfiles/rails_7.gemfile": "",
   "project/packages/one/Makefile": "all:\n",
   "project/packages/two/Makefile": "all:\n",
   "project/scripts/a.sh": "true\n",

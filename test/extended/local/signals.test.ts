@@ -87,7 +87,7 @@ const usingTheCluster = [
     "session url a 8000",
   ],
   ...["run", "get", "watch", "suspend", "resume", "stop", "terminate", "retry"].map((verb) => `workflow ${verb} a`),
-  "workflow backfill a --from 2026-01-01",
+  ...["workflow backfill a --from 2026-01-01", "workflow skip a --job b", "persistentworkspace restore a b"],
   ...["workflow usage a", "workflow exec a true", "workflow list-archived", "workflow delete-archived a"],
   ...["function deploy greet.py", "function call a"],
   ...["function scale a --replicas 2", "function history a", "function rollback a"],
