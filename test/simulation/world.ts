@@ -80,6 +80,8 @@ export class World {
   readonly applied = new Map<string, number>();
   /** The names of the Runs that a user has cancelled. */
   readonly cancelledByUser = new Set<string>();
+  /** The names of the objects that a user has deleted. */
+  readonly deletedByUser = new Set<string>();
   readonly lives = new Set<Life>();
   readonly #rules: Rule[] = [];
   readonly #births = new Map<string, number>();
@@ -223,6 +225,9 @@ export class World {
         if (life.alive) this.trace.add(`${life.name} warns: ${message}${why}`);
       },
       error: (message, fields) => {
+        // The archive must report a child that a user has deleted. Any other loss is a bug.
+        const [, count, child = ""] = /archived: (\d+) of its child objects, such as (\S+)$/.exec(message) ?? [];
+        if (count === "1" && this.deletedByUser.has(child)) return;
         if (life.alive) this.report("no process logs an error", life.name, line(message, fields));
       },
     };

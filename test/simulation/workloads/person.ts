@@ -34,6 +34,7 @@ export class Person {
   }
 
   async delete<T extends KubeObject>(kind: ResourceType<T>, name: string): Promise<void> {
+    this.world.deletedByUser.add(name);
     await this.#tried(`deletes ${kind.kind} ${name}`, () => this.world.user.of(kind).delete({ name, namespace }));
   }
 
