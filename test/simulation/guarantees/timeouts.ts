@@ -45,6 +45,9 @@ function deadline(start: string | undefined, ms: number | undefined, state: Omit
 export function deadlinesOf(world: World, flow: WorkflowRun): Deadline[] {
   const { metadata, spec, status } = flow;
   const hasFired = status?.reason === "TimedOut";
+  // A called run takes this reason from its caller, whose deadline is checked separately.
+  const isInherited =
+    ownerOf(world, flow)?.status?.reason === "TimedOut" && !status?.message?.startsWith("the run took longer");
   const jobs = jobsOf(world, flow).filter(({ isMatrix }) => !isMatrix);
   // The cleanup steps of a stopped job already have a time limit, which `cleanup.ts` checks. An expanded matrix is
   // judged by its instances.
@@ -59,7 +62,7 @@ export function deadlinesOf(world: World, flow: WorkflowRun): Deadline[] {
     ...deadline(status?.startTime, timeoutMsOf(spec) ?? timeoutMsOf(definitionOf(world, flow)), {
       subject: `WorkflowRun ${metadata.name}`,
       isPending,
-      hasFired,
+      hasFired: hasFired && !isInherited,
     }),
     ...[...jobs, ...steps.filter((step) => step.spec.uses !== undefined)].flatMap(workDeadline),
     ...steps.flatMap(gateDeadline),
