@@ -166,7 +166,7 @@ test.runIf(ownCluster)("workflows can be left alone for a month of maintenance",
   await k(`patch kwf minutely --type=json -p '[{"op": "add", "path": "/spec/on/schedule/0/suspend", "value": true}]'`);
   const deliveries = Array.from({ length: await sender.stop() }, (_, n) => `delivery/${n}`);
   await expect.poll(unsuccessful, patiently).toEqual([]);
-  // A slow leak would pass as level usage. The sweep keeps a few small files of its own.
+  // A slow leak would pass the comparison above. The byte limit allows for a few metadata files.
   const empty = { ...Object.fromEntries(kinds.map((kind) => [kind, 0])), bytes: expect.toSatisfy((n) => n < 10_000) };
   await expect.poll(() => usageOf(namespace), patiently).toMatchObject(empty);
 
