@@ -43,7 +43,10 @@ export function onInterrupt(ending: Ending, cluster: ClusterContext, leaving: Ab
   };
   const ask = async () => {
     asking(true);
-    const answer = await env.ask(`\n${verb[0]} ${what}? [y]es, [n]o, [d]etach and leave it running: `, answered.signal);
+    const question = `\n${verb[0]} ${what}? [y]es, [n]o, [d]etach and leave it running: `;
+    let answer: string | undefined;
+    do answer = (await env.ask(question, answered.signal))?.trim();
+    while (answer !== undefined && !/^[ynd]/i.test(answer));
     asking(false);
     if (/^n/i.test(answer ?? "")) return;
     if (/^d/i.test(answer ?? "")) leaving.abort();

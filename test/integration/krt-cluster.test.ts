@@ -155,6 +155,19 @@ test.each(Object.entries(endings))("%s", async (_, { answer, phase, message }) =
   await cluster.client.of(workflowRuns).delete({ name, namespace });
 });
 
+test("an empty or unknown answer repeats the prompt instead of cancelling the Run", async () => {
+  const interrupt = new AbortController();
+  const answers = ["", "keep watching", " d"];
+  const change = { interrupted: interrupt.signal, ask: async () => answers.shift() };
+  const ended = krtHere(cluster.cluster.kubeconfig, ["run", "--name", "typo", "--", "sleep", "60"], change);
+  await cluster.until(runs, "typo", ({ status }) => status?.phase === "Running");
+  interrupt.abort();
+  await ended;
+  expect((await cluster.get(runs, "typo")).spec.termination).toBeUndefined();
+  expect(answers).toEqual([]);
+  await cluster.client.of(runs).delete({ name: "typo", namespace });
+});
+
 test("a second Ctrl-C at the prompt means yes", async () => {
   const interrupt = new AbortController();
   let second = () => {};
