@@ -13,6 +13,8 @@ export interface TestCluster {
   readonly namespace: string;
   /** A run that does not change for this long is stuck. */
   readonly stuckAfterMs: number;
+  /** Whether the cluster records the real user, and can reject an object that names another one. */
+  readonly recordsUsers?: boolean;
   now(): number;
   /** Lets a short time pass. */
   tick(): Promise<void>;
@@ -34,7 +36,7 @@ export async function play(
     await client.of(actions).create({ metadata: { name, namespace }, spec });
   for (const [name, spec] of Object.entries(program.workflows))
     await client.of(workflows).create({ metadata: { name, namespace }, spec });
-  const metadata = { name, namespace, annotations: { [annotations.submitter]: "bob" } };
+  const metadata = { name, namespace, annotations: cluster.recordsUsers ? {} : { [annotations.submitter]: "bob" } };
   await client.of(workflowRuns).create({ metadata, spec: program.run });
   const outcomes: AttemptOutcome[] = [];
   let number = 0;
@@ -47,7 +49,8 @@ export async function play(
   return outcomes;
 }
 
-function act({ client, namespace }: TestCluster, spec: WorkflowActionSpec) {
+function act({ client, namespace, recordsUsers }: TestCluster, { requester, ...request }: WorkflowActionSpec) {
+  const spec = recordsUsers ? request : { ...request, requester };
   return client.of(workflowActions).create({ metadata: { generateName: "action-", namespace }, spec });
 }
 

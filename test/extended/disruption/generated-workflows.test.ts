@@ -103,6 +103,7 @@ function clusterFor(name: string, isDisrupted: boolean): TestCluster {
     client,
     namespace,
     stuckAfterMs: 240_000,
+    recordsUsers: true,
     now: Date.now,
     workflowRuns: () => family,
     async tick() {
