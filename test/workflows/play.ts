@@ -82,7 +82,8 @@ async function playAttempt(
     const status = family.find(({ metadata }) => metadata.name === name)?.status;
     if (status && hasEnded(status.phase) && (status.attempt ?? 1) === number)
       return { ...status, executions: await cluster.takeExecutions() };
-    const due = pending[0] && cluster.now() - start >= pending[0].atMs && pending.shift();
+    // The interpreter assumes a run that has started. A run that is stopped earlier has no jobs to compare.
+    const due = status?.jobs && pending[0] && cluster.now() - start >= pending[0].atMs && pending.shift();
     if (due) await act(cluster, actionsOf(attempt, name).timed(due));
     if (cluster.now() - start >= replacePodsAtMs) {
       replacePodsAtMs = Infinity;
