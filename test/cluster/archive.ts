@@ -1,4 +1,4 @@
-import { expect } from "vitest";
+import { expect, vi } from "vitest";
 import { archiveLease, identityAnnotations, identityRecordOf } from "#api/archive-identity.ts";
 import { leases } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
@@ -13,5 +13,6 @@ export async function turnOffArchive(): Promise<void> {
   const revision = async () => identityRecordOf(await orNothing(api.get(ref))).revision;
   if ((await revision()) === 0) return;
   await api.patch(ref, { metadata: { annotations: { [identityAnnotations.accept]: "none" } } });
-  await expect.poll(revision, { timeout: 120_000, interval: 500 }).toBe(0);
+  // `expect.poll` does not work in `afterAll`.
+  await vi.waitFor(async () => expect(await revision()).toBe(0), { timeout: 120_000, interval: 500 });
 }
