@@ -11,6 +11,9 @@ jobs:
       - uses: dtolnay/rust-toolchain@stable
         with:
           components: clippy, rustfmt
+        # A cached image or a mirror can be behind the current release.
+        env:
+          RUNNER_ALLOW_TOOL_SUBSTITUTION: "true"
       - name: Rust
         run: |
           cargo new --quiet greeter && cd greeter
