@@ -7,6 +7,7 @@ import { readdirSync } from "node:fs";
 import { setInterval } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { pods } from "#kube/builtin.ts";
 import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
 import { sizeOf, textOf } from "#runtime/executor/memory/cgroup.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
@@ -52,6 +53,10 @@ test("memory stays flat, and file and process counts return to their baseline", 
     await Array.fromAsync(await logs.getLogs(namespace, `${metadata.name}-1`, { follow: true }).stream());
     await until(client, workflowRuns, metadata, ({ status }) => status?.phase === "Succeeded");
   }
+  // Helm does not wait for the replaced Pods, whose processes would exit during the measurement.
+  const terminating = async () =>
+    (await client.of(pods).list({})).items.filter(({ metadata }) => metadata.deletionTimestamp !== undefined).length;
+  await expect.poll(terminating, { timeout: 180_000, interval: 1000 }).toBe(0);
   await batch();
   const rows = sample().programs.map(({ name, pid }) => ({ name, pid, own: [] as number[], heap: [] as number[] }));
   /** Measures after a garbage collection. Otherwise, V8 shrinks and grows a process by a third at unpredictable times. */
