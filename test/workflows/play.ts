@@ -50,7 +50,7 @@ export async function play(
 }
 
 function act({ client, namespace, recordsUsers }: TestCluster, { requester, ...request }: WorkflowActionSpec) {
-  const spec = recordsUsers ? request : { ...request, requester };
+  const spec = recordsUsers || !requester ? request : { ...request, requester };
   return client.of(workflowActions).create({ metadata: { generateName: "action-", namespace }, spec });
 }
 
