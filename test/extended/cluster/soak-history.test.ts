@@ -22,6 +22,9 @@ async function etcd(method: string, body: object): Promise<void> {
   expect(answer.ok, await answer.text()).toBe(true);
 }
 
+const restart = (component: string) =>
+  kubectl(["delete", "pods", "-n", platformNamespace, "-l", `app.kubernetes.io/component=${component}`]);
+
 /** The longest-stall metric covers the time since the previous scrape. */
 async function scrape(component: string) {
   const labelSelector = `app.kubernetes.io/component=${component}`;
@@ -46,7 +49,11 @@ test.runIf(ownCluster)(
       finished(client, await client.of(runs).create(bashRun(own.name, name, "true")), 300_000);
     const model = await ran("model");
     const prefix = `/registry/kruntimes.io/runs/${own.name}/old`;
-    onTestFinished(() => etcd("deleterange", { key: btoa(`${prefix}-`), range_end: btoa(`${prefix}.`) }));
+    onTestFinished(async () => {
+      await etcd("deleterange", { key: btoa(`${prefix}-`), range_end: btoa(`${prefix}.`) });
+      // Unlike deletions through the API, these share one resourceVersion, so a watch that resumes among them misses the rest.
+      await restart("controller");
+    });
     for (let batch = 0; batch < 1000; batch++) {
       const success = Array.from({ length: 100 }, (_, n) => {
         const metadata = {
@@ -62,7 +69,7 @@ test.runIf(ownCluster)(
       await etcd("txn", { success });
     }
     expect((await client.of(runs).list({ namespace: own.name, limit: 1 })).metadata.remainingItemCount).toBe(100_000);
-    await kubectl(["delete", "pods", "-n", platformNamespace, "-l", "app.kubernetes.io/component=scheduler"]);
+    await restart("scheduler");
     await ran("first");
     await scrape("scheduler");
     for (let n = 0; n < 200; n++) expect((await ran(`n${n}`)).status?.phase).toBe("Succeeded");
