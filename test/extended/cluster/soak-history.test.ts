@@ -51,7 +51,8 @@ test.runIf(ownCluster)(
     const prefix = `/registry/kruntimes.io/runs/${own.name}/old`;
     onTestFinished(async () => {
       await etcd("deleterange", { key: btoa(`${prefix}-`), range_end: btoa(`${prefix}.`) });
-      // Unlike deletions through the API, these share one resourceVersion, so a watch that resumes among them misses the rest.
+      // Unlike deletions through the API, these deletions share one resourceVersion. If the controller's watch is interrupted,
+      // it misses the remaining events, and the deleted Runs stay in its cache.
       await restart("controller");
     });
     for (let batch = 0; batch < 1000; batch++) {
