@@ -93,4 +93,6 @@ export const harmless: readonly string[] = [
     'type was undefined, and is "array"',
     "maxItems was undefined, and is 128",
   ].map((change) => `WorkflowRun status jobs * steps: ${change}`),
+  // The CRD of f7e2687 does not list the fields of steps. Its snapshot shows that these two were already required.
+  ...["name", "phase"].map((field) => `WorkflowRun status jobs * steps * ${field} is new and required`),
 ];
