@@ -32,6 +32,8 @@ import { findStep } from "../step/context.ts";
 import { neverClaimed } from "../step/observe-script.ts";
 import { followUps } from "./follow-ups.ts";
 
+type EffectOf<Type extends Effect["type"]> = Extract<Effect, { type: Type }>;
+
 export interface EffectsOptions {
   /** The TTL that a job's workspace gets when the job ends, in seconds. */
   readonly workspaceTtlSeconds: number;
@@ -74,64 +76,82 @@ export function createEffects(
   return { perform, follow, stored };
 
   async function perform(effect: Effect, observed: ObservedState): Promise<void> {
-    const { namespace } = observed.run.metadata;
     switch (effect.type) {
       case "createSnapshot":
         return options.freeze(observed.run, effect.name);
-      case "createWorkspace": {
-        const context = contextOf(observed, effect.job);
-        if (context === undefined || !context.hasPassed(workspaceDueTime(context.jobStatus))) return;
-        const { attempt, collision } = effect;
-        const runtime = runtimeNameOf(context);
-        if (!runtime.ok) return;
-        const job = { id: effect.job, runsOn: runtime.value };
-        const { savedFiles: archive, opened } = context.jobStatus;
-        const planned = archive === undefined ? podOf(context, runtime.value) : ({ ok: true, pod: undefined } as const);
-        const input = { owner: observed.run, job, jobAttempt: attempt, collision, opened, archive };
-        const workspace = childWorkspace({ ...input, pod: planned.ok ? planned.pod : undefined });
-        // The Runtime has changed since the job was checked.
-        if (!planned.ok) return refuse(observed, workspace, planned.message);
-        if (await create(observed, workspace, workspaceClient, informers.workspaces)) return;
-        // A child Run must never refer to another owner's workspace, so the remaining effects wait for the next reconcile.
-        const taken = await orNothing(workspaceClient.get({ namespace, name: workspace.metadata.name }));
-        if (taken !== undefined && !isChildOf(taken, observed.run)) {
-          throw new Error(`a PersistentWorkspace named ${workspace.metadata.name} has a different owner`);
-        }
-        return;
-      }
-      case "saveWorkspace": {
-        const context = contextOf(observed, effect.job);
-        const workspace = context && ownWorkspace(context);
-        return workspace && setSave(workspace, true);
-      }
-      case "createRun": {
-        const context = contextOf(observed, effect.job);
-        const step = context && findStep(context, effect.step, effect.parent);
-        const built = step && buildRun(step);
-        if (built?.ok) await create(observed, built.run, runClient, informers.runs);
-        return;
-      }
-      case "createChild": {
-        const context = contextOf(observed, effect.job);
-        const kind = context && childKinds[context.job.work.kind];
-        if (context === undefined || kind === undefined) return;
-        const built = kind.build(context, context.job.work, context.jobStatus);
-        if (built.ok) await create(observed, built.child, client.of(kind.resource), kind.informer(informers));
-        return;
-      }
-      case "deleteRun": {
-        const run = await orNothing(runClient.get({ namespace, name: effect.runName }));
-        if (run !== undefined && isChildOf(run, observed.run) && neverClaimed(run)) await deleteUnclaimed(run);
-        return;
-      }
-      case "cancelRun": {
-        const run = await orNothing(runClient.get({ namespace, name: effect.runName }));
-        if (run !== undefined && isChildOf(run, observed.run)) await cancel(run, observed);
-        return;
-      }
+      case "createWorkspace":
+        return createWorkspace(effect, observed);
+      case "saveWorkspace":
+        return saveWorkspace(effect, observed);
+      case "createRun":
+        return createRun(effect, observed);
+      case "createChild":
+        return createChild(effect, observed);
+      case "deleteRun":
+        return deleteRun(effect, observed);
+      case "cancelRun":
+        return cancelRun(effect, observed);
       default:
         effect satisfies never;
     }
+  }
+
+  async function createWorkspace(effect: EffectOf<"createWorkspace">, observed: ObservedState): Promise<void> {
+    const context = contextOf(observed, effect.job);
+    if (context === undefined || !context.hasPassed(workspaceDueTime(context.jobStatus))) return;
+    const { attempt, collision } = effect;
+    const runtime = runtimeNameOf(context);
+    if (!runtime.ok) return;
+    const job = { id: effect.job, runsOn: runtime.value };
+    const { savedFiles: archive, opened } = context.jobStatus;
+    const planned = archive === undefined ? podOf(context, runtime.value) : ({ ok: true, pod: undefined } as const);
+    const input = { owner: observed.run, job, jobAttempt: attempt, collision, opened, archive };
+    const workspace = childWorkspace({ ...input, pod: planned.ok ? planned.pod : undefined });
+    // The Runtime has changed since the job was checked.
+    if (!planned.ok) return refuse(observed, workspace, planned.message);
+    if (await create(observed, workspace, workspaceClient, informers.workspaces)) return;
+    // A child Run must never refer to another owner's workspace, so the remaining effects wait for the next reconcile.
+    const { namespace } = observed.run.metadata;
+    const taken = await orNothing(workspaceClient.get({ namespace, name: workspace.metadata.name }));
+    if (taken !== undefined && !isChildOf(taken, observed.run)) {
+      throw new Error(`a PersistentWorkspace named ${workspace.metadata.name} has a different owner`);
+    }
+  }
+
+  async function saveWorkspace(effect: EffectOf<"saveWorkspace">, observed: ObservedState): Promise<void> {
+    const context = contextOf(observed, effect.job);
+    const workspace = context && ownWorkspace(context);
+    return workspace && setSave(workspace, true);
+  }
+
+  async function createRun(effect: EffectOf<"createRun">, observed: ObservedState): Promise<void> {
+    const context = contextOf(observed, effect.job);
+    const step = context && findStep(context, effect.step, effect.parent);
+    const built = step && buildRun(step);
+    if (built?.ok) await create(observed, built.run, runClient, informers.runs);
+  }
+
+  async function createChild(effect: EffectOf<"createChild">, observed: ObservedState): Promise<void> {
+    const context = contextOf(observed, effect.job);
+    const kind = context && childKinds[context.job.work.kind];
+    if (context === undefined || kind === undefined) return;
+    const built = kind.build(context, context.job.work, context.jobStatus);
+    if (built.ok) await create(observed, built.child, client.of(kind.resource), kind.informer(informers));
+  }
+
+  async function deleteRun({ runName }: EffectOf<"deleteRun">, observed: ObservedState): Promise<void> {
+    const run = await readChildRun(runName, observed);
+    if (run !== undefined && neverClaimed(run)) await deleteUnclaimed(run);
+  }
+
+  async function cancelRun({ runName }: EffectOf<"cancelRun">, observed: ObservedState): Promise<void> {
+    const run = await readChildRun(runName, observed);
+    if (run !== undefined) await cancel(run, observed);
+  }
+
+  async function readChildRun(name: string, { run: owner }: ObservedState): Promise<Run | undefined> {
+    const run = await orNothing(runClient.get({ namespace: owner.metadata.namespace, name }));
+    return run !== undefined && isChildOf(run, owner) ? run : undefined;
   }
 
   function stored({ run }: ObservedState): WorkflowRun {

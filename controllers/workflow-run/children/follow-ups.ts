@@ -1,6 +1,6 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
-import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
@@ -35,6 +35,18 @@ export const lacksTtl = ({ spec, metadata }: PersistentWorkspace): boolean =>
 
 /** Determines which objects a WorkflowRun no longer needs, given the status that was just stored. */
 export function followUps(observed: ObservedState, status: WorkflowRunStatus): FollowUps {
+  const owned = allOwned(observed.workspaces).map((workspace) => withJob(workspace, observed.run, status));
+  const select = (matches: (each: JobWorkspace) => boolean) => owned.filter(matches).map(({ workspace }) => workspace);
+  return {
+    abandoned: abandonedRuns(observed, status),
+    unneeded: select(isUnneeded),
+    reclaimed: owned.filter(isReclaimed).map(({ workspace, job }) => ({ workspace, attempt: job?.attempt ?? 1 })),
+    saved: select(isSaved),
+    resumed: select(isResumed),
+  };
+}
+
+function abandonedRuns({ runs }: ObservedState, status: WorkflowRunStatus): Run[] {
   const wanted = new Set<string>();
   for (const job of Object.values(status.jobs ?? {})) {
     if (hasEnded(job.phase)) continue;
@@ -42,32 +54,52 @@ export function followUps(observed: ObservedState, status: WorkflowRunStatus): F
       if (isActive(step) && step.runName !== undefined) wanted.add(step.runName);
     }
   }
-  const abandoned = allOwned(observed.runs).filter((run) => needsTermination(run) && !wanted.has(run.metadata.name));
-  const unneeded: PersistentWorkspace[] = [];
-  const reclaimed: FollowUps["reclaimed"][number][] = [];
-  for (const workspace of allOwned(observed.workspaces)) {
-    const { [labels.job]: id = "", [labels.attempt]: attempt = 1 } = workspace.metadata.labels ?? {};
-    const job = status.jobs?.[id];
-    const hasFinished = job ? hasEnded(job.phase) || Number(attempt) < (job.attempt ?? 1) : hasEnded(status.phase);
-    const isReplaced =
-      job?.collision !== undefined &&
-      workspace.status?.phase === "Bound" &&
-      Array.from({ length: job.collision }, (_, collision) =>
-        workspaceNameOf(observed.run, id, { ...job, collision }),
-      ).includes(workspace.metadata.name);
-    if (
-      job?.attempt !== undefined &&
-      !hasEnded(job.phase) &&
-      keptFiles(job) &&
-      workspace.metadata.name === workspaceNameOf(observed.run, id, job)
-    ) {
-      if (hasFinished || workspace.spec.ttlSecondsAfterUnused !== undefined)
-        reclaimed.push({ workspace, attempt: job.attempt });
-    } else if ((hasFinished || isReplaced) && lacksTtl(workspace)) unneeded.push(workspace);
-  }
-  const jobOf = ({ metadata }: PersistentWorkspace) => status.jobs?.[metadata.labels?.[labels.job] ?? ""];
-  const live = allOwned(observed.workspaces).filter(lacksTtl);
-  const saved = live.filter((one) => archiveToMove(one) && archiveToMove(one) === jobOf(one)?.savedFiles);
-  const resumed = live.filter((one) => one.spec.save && !saved.includes(one) && jobOf(one)?.phase !== "Suspended");
-  return { abandoned, unneeded: unneeded.filter((one) => !saved.includes(one)), reclaimed, saved, resumed };
+  return allOwned(runs).filter((run) => needsTermination(run) && !wanted.has(run.metadata.name));
+}
+
+/** A workspace, and the job that its labels name. */
+interface JobWorkspace {
+  readonly workspace: PersistentWorkspace;
+  readonly run: WorkflowRun;
+  readonly jobId: string;
+  /** Undefined for an instance that is no longer in its matrix. */
+  readonly job: JobStatus | undefined;
+  /** Whether the attempt in the workspace's label has ended. */
+  readonly hasFinished: boolean;
+}
+
+function withJob(workspace: PersistentWorkspace, run: WorkflowRun, status: WorkflowRunStatus): JobWorkspace {
+  const { [labels.job]: jobId = "", [labels.attempt]: attempt = 1 } = workspace.metadata.labels ?? {};
+  const job = status.jobs?.[jobId];
+  const hasFinished = job ? hasEnded(job.phase) || Number(attempt) < (job.attempt ?? 1) : hasEnded(status.phase);
+  return { workspace, run, jobId, job, hasFinished };
+}
+
+const isUnneeded = (each: JobWorkspace): boolean =>
+  lacksTtl(each.workspace) && (each.hasFinished || isReplaced(each)) && !isReused(each) && !isSaved(each);
+
+const isReclaimed = (each: JobWorkspace): boolean =>
+  isReused(each) && (each.hasFinished || each.workspace.spec.ttlSecondsAfterUnused !== undefined);
+
+function isSaved({ workspace, job }: JobWorkspace): boolean {
+  const archive = archiveToMove(workspace);
+  return lacksTtl(workspace) && Boolean(archive) && archive === job?.savedFiles;
+}
+
+const isResumed = (each: JobWorkspace): boolean =>
+  lacksTtl(each.workspace) && each.workspace.spec.save === true && !isSaved(each) && each.job?.phase !== "Suspended";
+
+/** Whether an unfinished job uses the workspace again, after a Retry from its failed step. */
+function isReused({ workspace, run, jobId, job }: JobWorkspace): boolean {
+  if (job === undefined || hasEnded(job.phase) || keptFiles(job) === undefined) return false;
+  return workspace.metadata.name === workspaceNameOf(run, jobId, job);
+}
+
+/** Whether the workspace holds a Pod, although its job now uses a workspace with another name. */
+function isReplaced({ workspace, run, jobId, job }: JobWorkspace): boolean {
+  if (job?.collision === undefined || workspace.status?.phase !== "Bound") return false;
+  const earlierNames = Array.from({ length: job.collision }, (_, collision) =>
+    workspaceNameOf(run, jobId, { ...job, collision }),
+  );
+  return earlierNames.includes(workspace.metadata.name);
 }
