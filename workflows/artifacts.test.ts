@@ -81,11 +81,11 @@ const missing: Record<string, { jobs: Record<string, JobStatus> | undefined; wan
     jobs: { build: { phase: "Succeeded", artifacts: Object.create({ "dist.tgz": ref("dist.tgz") }) } },
     want: /which did not produce it \(available artifacts: none\)$/,
   },
-  "a producer that failed has none for others": {
-    jobs: { build: { phase: "Failed", artifacts: { "dist.tgz": ref("dist.tgz"), site: ref("site") } } },
-    want: /which did not succeed \(Failed\)$/,
+  "a producer that failed before it stored the artifact": {
+    jobs: { build: { phase: "Failed", artifacts: { "dist.tgz": ref("dist.tgz") } } },
+    want: /"site" from job "build", which did not succeed \(Failed\) and did not produce it/,
   },
-  "a producer that was never observed has none": { jobs: undefined, want: /which did not succeed \(Waiting\)$/ },
+  "a producer that was never observed has none": { jobs: undefined, want: /which did not succeed \(Waiting\)/ },
 };
 
 test.each(Object.entries(missing))("missing artifact: %s", (_, { jobs, want }) => {
@@ -94,6 +94,13 @@ test.each(Object.entries(missing))("missing artifact: %s", (_, { jobs, want }) =
     reason: "ArtifactMissing",
     message: expect.stringMatching(want),
   });
+});
+
+test.each(["Failed", "Cancelled"] as const)("a job can download by name what a %s job has stored", (phase) => {
+  const artifacts = { "dist.tgz": ref("dist.tgz"), site: ref("site") };
+  const resolved = resolveArtifacts(consumer, { build: { phase, artifacts } }, {});
+  expect(resolved.ok).toBe(true);
+  expect(resolved).toEqual(resolveArtifacts(consumer, { build: { phase: "Succeeded", artifacts } }, {}));
 });
 
 const claim = (volumeClaimName: string): ArtifactStoreSpec => ({

@@ -54,8 +54,8 @@ export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues
 }
 
 /**
- * A pattern selects whatever exists, however the job ended. It includes reports of failed tests, and matches nothing for a
- * skipped job.
+ * Selects from what a job's successful steps have stored, however the job ended, such as the state that a cleanup job needs. A
+ * named artifact must exist, and a pattern may match nothing.
  */
 export function resolveReference(
   source: ArtifactSource,
@@ -76,8 +76,7 @@ export function resolveReference(
   if (perInstance) return gatherInstances({ producer, name: known.value, isPattern, path }, step, jobs);
   const status = memberOf(jobs, producer) ?? { phase: "Waiting" };
   const where = (name: string) => `${step} needs artifact "${name}" from job "${producer}"`;
-  if (!isPattern && status.phase !== "Succeeded")
-    return failure("ArtifactMissing", `${where(known.value)}, which did not succeed (${status.phase})`);
+  const ending = status.phase === "Succeeded" ? "" : `did not succeed (${status.phase}) and `;
   const sources = sourcesOf(producer, status, jobs);
   const all = [...new Set(sources.flatMap(({ artifacts }) => Object.keys(artifacts)))].sort();
   const inputs: RunArtifactInput[] = [];
@@ -87,7 +86,7 @@ export function resolveReference(
     if (found === undefined || ref === undefined)
       return failure(
         "ArtifactMissing",
-        `${where(name)}, which did not produce it (available artifacts: ${listOf(all)})`,
+        `${where(name)}, which ${ending}did not produce it (available artifacts: ${listOf(all)})`,
       );
     if (second !== undefined)
       return failure(

@@ -93,12 +93,7 @@ export function resolveArtifactOutputs(
   for (const [name, reference] of outputs ?? []) {
     const job = memberOf(jobs, reference.job);
     // A job that failed can still return a file, such as the report of its tests.
-    const found = resolveReference(
-      reference,
-      `output "${name}"`,
-      { ...jobs, [reference.job]: { ...job, phase: "Succeeded" } },
-      values,
-    );
+    const found = resolveReference(reference, `output "${name}"`, jobs, values);
     if (!("ok" in found)) refs.push(...found.map(({ ref }): [string, ArtifactRef] => [name, { ...ref, name }]));
     else if (job?.phase === "Succeeded") failure ??= found;
   }

@@ -79,8 +79,7 @@ export function findDownloads(
     const found = (job?.instances ?? [job])
       .flatMap((instance) => Object.entries(instance?.artifacts ?? {}))
       .filter(([stored]) => matchesGlob(stored, name ?? pattern));
-    if (name !== undefined && (job?.phase !== "Succeeded" || found.length === 0))
-      throw new EvaluationError(`${from} is missing`);
+    if (name !== undefined && found.length === 0) throw new EvaluationError(`${from} is missing`);
     if (new Map(found).size < found.length) throw new EvaluationError(`${from} is ambiguous`);
 
     return found.map(([stored, producer]) => `${name === undefined ? `${path}/${stored}` : path}=${producer}`);
