@@ -1,5 +1,5 @@
 import { Dice } from "#test/simulation/dice.ts";
-import { type AttemptOutcome, factsOf } from "./facts.ts";
+import { type AttemptOutcome, type Facts, factsOf } from "./facts.ts";
 import { interpret } from "./interpreter/interpret.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -10,44 +10,78 @@ export interface Difference {
 }
 
 export interface Comparison {
-  /** One prediction matches in every fact. Otherwise, only the facts that do not depend on timing were compared. */
-  readonly isComplete: boolean;
+  /** The differences from the closest prediction. */
   readonly differences: readonly Difference[];
-  /** The rules of the manual that applied in the matching prediction. */
+  /** The rules of the manual that applied in that prediction. */
   readonly applied: ReadonlySet<string>;
 }
 
 const latencyFactors = [1, 0.5, 2, 1, 0.1, 4];
 
-/** Interprets the scenario with one timing after another, until a prediction matches what really happened. */
+/** The number of unrelated timings that are tried before the search also varies the closest timing. */
+const independentTimings = 30;
+
+interface Candidate extends Comparison {
+  readonly latencyFactor: number;
+  /** The random numbers that determine the timing. */
+  readonly draws: readonly number[];
+}
+
+/**
+ * Searches for one timing with which the interpreter predicts everything that really happened. Random timings rarely get several
+ * races right at once, so the search also varies the closest timing so far.
+ */
 export function compare(
   scenario: Scenario,
   outcomes: readonly AttemptOutcome[],
   latencyMs: number,
-  maxTimings = 400,
+  maxTimings = 4000,
 ): Comparison {
   const actual = factsOf(outcomes);
-  let differences: Difference[] | undefined;
-  for (let timing = 0; timing < maxTimings; timing++) {
-    const factor = latencyFactors[timing % latencyFactors.length] ?? 1;
-    const prediction = interpret(scenario, new Dice(timing, "timing"), factor * latencyMs);
-    const expected = factsOf(prediction.outcomes);
-    const found = [...new Set([...expected.keys(), ...actual.keys()])]
-      .map((fact) => ({ fact, expected: expected.get(fact) ?? "none", actual: actual.get(fact) ?? "none" }))
-      .filter((difference) => difference.expected !== difference.actual);
-    if (found.length === 0) return { isComplete: true, differences: [], applied: prediction.applied };
-    differences = (differences ?? found).filter((old) => old.expected === (expected.get(old.fact) ?? "none"));
+  const dice = new Dice(0, "timing");
+  function predict(latencyFactor: number, kept: readonly (number | undefined)[] = []): Candidate {
+    const timing = new RecordingDice(dice, kept);
+    const prediction = interpret(scenario, timing, latencyFactor * latencyMs);
+    const differences = differencesBetween(factsOf(prediction.outcomes), actual);
+    return { differences, applied: prediction.applied, latencyFactor, draws: timing.draws };
   }
-  // A run has to end, even if its result depends on timing.
-  if (
-    differences?.length === 0 &&
-    outcomes.some(({ phase }) => !["Succeeded", "Failed", "RetryRejected"].includes(phase))
-  ) {
-    differences = [
-      { fact: `attempt ${outcomes.length}: run`, expected: "any end", actual: `${outcomes.at(-1)?.phase}` },
-    ];
+  let closest = predict(1);
+  for (let count = 1; count < maxTimings && closest.differences.length > 0; count++) {
+    const candidate =
+      count < independentTimings || dice.chance(0.3)
+        ? predict(dice.pick(latencyFactors))
+        : predict(closest.latencyFactor, dropSome(dice, closest.draws));
+    if (candidate.differences.length <= closest.differences.length) closest = candidate;
   }
-  return { isComplete: false, differences: differences ?? [], applied: new Set() };
+  return { differences: closest.differences, applied: closest.applied };
+}
+
+/** Repeats the numbers in `kept`, and draws the missing numbers from `source`. */
+class RecordingDice extends Dice {
+  readonly draws: number[] = [];
+  override readonly random: Dice["random"];
+
+  constructor(source: Dice, kept: readonly (number | undefined)[]) {
+    super(0, "unused");
+    const next = () => {
+      const value = kept[this.draws.length] ?? source.random.next();
+      this.draws.push(value);
+      return value;
+    };
+    this.random = { ...source.random, next };
+  }
+}
+
+/** Drops either the end of a timing, or scattered numbers. */
+function dropSome(dice: Dice, draws: readonly number[]): (number | undefined)[] {
+  if (dice.chance(0.5)) return draws.slice(0, dice.int(0, draws.length));
+  return draws.map((value) => (dice.chance(0.1) ? undefined : value));
+}
+
+function differencesBetween(expected: Facts, actual: Facts): Difference[] {
+  return [...new Set([...expected.keys(), ...actual.keys()])]
+    .map((fact) => ({ fact, expected: expected.get(fact) ?? "none", actual: actual.get(fact) ?? "none" }))
+    .filter((difference) => difference.expected !== difference.actual);
 }
 
 export const describeDifference = ({ fact, expected, actual }: Difference): string =>

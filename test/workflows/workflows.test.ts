@@ -20,7 +20,7 @@ test.each(Array.from({ length: 20 }, (_, index) => index + 1))(
 
 test.each(readdirSync(regressions))("%s agrees with the interpreter", async (file) => {
   const scenario = parse(readFileSync(new URL(file, regressions), "utf8"));
-  expect(await checkScenario(scenario)).toMatchObject({ isComplete: true, differences: [] });
+  expect((await checkScenario(scenario)).differences).toEqual([]);
 });
 
 const job = (run: string, more: object = {}) => ({ "runs-on": "bash", steps: [{ id: "script1", run }], ...more });
@@ -36,6 +36,19 @@ test("the comparison notices a script that runs once too often", async () => {
   expect(compare(scenarioOf({ a: job(script) }), outcomes, simulatedLatencyMs).differences).toEqual([
     { fact: "attempt 1: executions of deploy", expected: "[live]", actual: "[live] [live]" },
   ]);
+});
+
+test("the comparison rejects facts that are each possible, but not with the same timing", () => {
+  const scenario = scenarioOf({ a: job("sim output saw a\nsim lasts 1950", { timeout: "2s" }) });
+  const agrees = (run: string, phase: string, step: string) => {
+    const jobs = { a: { phase, steps: [{ name: "script1", phase: step }] } };
+    return (
+      compare(scenario, [{ phase: run, jobs, executions: ["a"] }], simulatedLatencyMs, 400).differences.length === 0
+    );
+  };
+  expect(agrees("Succeeded", "Succeeded", "Succeeded")).toBe(true);
+  expect(agrees("Failed", "Failed", "Cancelled")).toBe(true);
+  expect(agrees("Succeeded", "Failed", "Cancelled")).toBe(false);
 });
 
 test("shrinking removes the jobs, keys and lines that a failure does not need", async () => {

@@ -3,6 +3,9 @@ import type { Kind } from "../types.ts";
 import { defineCustomKind } from "./kind.ts";
 import type { CustomResourceDefinition } from "./types.ts";
 
+/** Kinds have no state, and a simulation starts thousands of API servers with the same definitions. */
+const loaded = new WeakMap<CustomResourceDefinition, Kind[]>();
+
 /**
  * Loads kinds from CustomResourceDefinitions.
  *
@@ -11,7 +14,9 @@ import type { CustomResourceDefinition } from "./types.ts";
 export function loadCustomKinds(crds: readonly CustomResourceDefinition[]): Kind[] {
   return crds.flatMap((crd) => {
     try {
-      return loadCrd(crd);
+      const kinds = loaded.get(crd) ?? loadCrd(crd);
+      loaded.set(crd, kinds);
+      return kinds;
     } catch (error) {
       const why = errorMessage(error);
       throw new Error(`CustomResourceDefinition ${crd.metadata.name}: ${why}`, { cause: error });
