@@ -97,7 +97,9 @@ type StoppingRun = Pick<WorkflowRunStatus, "reason" | "jobs">;
 
 /** Returns whether a stopping run has cleanup jobs that were not asked to stop, and are running or will run. */
 export function hasCleanupJobs({ reason, jobs = {} }: StoppingRun): boolean {
-  return reason !== "Terminated" && Object.values(jobs).some(({ phase }) => !hasEnded(phase) && phase !== "Stopping");
+  // A matrix job stays Running while its instances are stopping, so only the instances count.
+  const members = Object.values(jobs).filter(({ instances }) => instances === undefined);
+  return reason !== "Terminated" && members.some(({ phase }) => !hasEnded(phase) && phase !== "Stopping");
 }
 
 /** Returns whether a stopped run, or a Workflow that it called, can have cleanup jobs. Only a timeout limits their time. */

@@ -1,6 +1,7 @@
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { Program } from "./generator/program.ts";
 import type { RetrySpec, SkipSpec } from "./generator/retry.ts";
+import { plainGateSuffix } from "./generator/steps.ts";
 
 /** A program, and everything that its users do. */
 export interface Scenario {
@@ -27,6 +28,9 @@ export interface TimedAction {
   readonly action: "Suspend" | "Resume" | "Stop" | "Terminate";
 }
 
+export const answerTo = (gate: string, answers: Attempt["answers"]) =>
+  answers?.[gate.replace(plainGateSuffix, "")] ?? "yes";
+
 /** How long each gate waits for its answer. */
 export const answerAfterMs = 3000;
 
@@ -41,9 +45,10 @@ export function actionsOf({ retry = {}, skip, answers }: Attempt, name: string) 
     timed: ({ action }: TimedAction): WorkflowActionSpec => ({ ...common, action }),
     answer(job: string, gate: string): WorkflowActionSpec {
       const nodeFieldSelector = `name=${job}/${gate}`;
-      const ok = answers?.[gate] ?? "yes";
+      const ok = answerTo(gate, answers);
       if (ok === "reject") return { ...common, action: "Stop", stop: { nodeFieldSelector } };
-      return { ...common, action: "Resume", resume: { nodeFieldSelector, outputParameters: { ok } } };
+      const outputs = !gate.endsWith(plainGateSuffix) && { outputParameters: { ok } };
+      return { ...common, action: "Resume", resume: { nodeFieldSelector, ...outputs } };
     },
   };
 }

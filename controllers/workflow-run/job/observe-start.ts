@@ -4,6 +4,7 @@ import type { JobFields } from "#machines/job/status.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { CannotStartReason } from "#machines/step/status.ts";
 import { parseTime } from "#util/time.ts";
+import type { ConditionResult } from "#workflows/expressions/evaluate.ts";
 import { memberOf, progressOfNeeds } from "#workflows/values.ts";
 import { holdsGroup, whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateIf, ifResult } from "../conditions.ts";
@@ -43,13 +44,12 @@ export const slotFacts = ({ slots, isSuspended, isRunAboutToEnd }: JobContext): 
 
 /** Evaluates a job's `if`. The job's other expressions may be evaluated only if it is true. */
 export function observeIf(context: JobContext, findLeftOut: () => string | undefined) {
-  const { job, jobs, runStop, isSuspended, now } = context;
+  const { job, jobs, instance, runStop, isSuspended, now } = context;
   const isStopping = runStop?.hasCleanupJobs === true;
-  const result = evaluateIf(
-    job.if,
-    () => ({ ok: true, values: jobValuesOf(context) }),
-    progressOfNeeds(job, jobs, isStopping),
-  );
+  // The condition applies to a matrix as a whole, and was true when the matrix started. It can be false after a Skip.
+  const result: ConditionResult = instance
+    ? { ok: true, holds: true }
+    : evaluateIf(job.if, () => ({ ok: true, values: jobValuesOf(context) }), progressOfNeeds(job, jobs, isStopping));
   const dependencies = [...new Set([...job.needs, ...job.ancestors])].map((id) => {
     const { phase, continued } = memberOf(jobs, id) ?? newJob();
     return { id, phase, ...(continued && { continued }) };

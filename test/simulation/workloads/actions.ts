@@ -32,15 +32,22 @@ export async function answerGate(person: Person): Promise<void> {
     jobsOf(world, flow).flatMap((job) =>
       allStepsOf(world, job)
         .filter(({ spec, status }) => spec.suspend !== undefined && status.phase === "Suspended")
-        .map(({ status }) => ({ name: flow.metadata.name, nodeFieldSelector: `name=${job.key}/${status.name}` })),
+        .map(({ spec, status }) => ({
+          name: flow.metadata.name,
+          hasOutputs: spec.suspend?.outputs !== undefined,
+          nodeFieldSelector: `name=${job.key}/${status.name}`,
+        })),
     ),
   );
   if (gates.length === 0) return;
-  const { name, nodeFieldSelector } = dice.pick(gates);
+  const { name, hasOutputs, nodeFieldSelector } = dice.pick(gates);
   const answer = dice.chance(0.7)
     ? {
         action: "Resume",
-        resume: { nodeFieldSelector, outputParameters: { ok: dice.weighted({ yes: 4, no: 4, maybe: 1 }) } },
+        resume: {
+          nodeFieldSelector,
+          ...(hasOutputs && { outputParameters: { ok: dice.weighted({ yes: 4, no: 4, maybe: 1 }) } }),
+        },
       }
     : { action: "Stop", stop: { nodeFieldSelector } };
   await create(person, { workflowRef: { name }, ...answer });
@@ -114,6 +121,8 @@ export async function resumeAll(person: Person): Promise<void> {
     const resume = { nodeFieldSelector: "type=Gate", outputParameters: { ok: "yes" } };
     await create(person, { workflowRef: { name: flow.metadata.name }, action: "Resume", resume });
   }
+  // Neither request suits a run in which one gate requires an output and another gate has none.
+  await answerGate(person);
 }
 
 function target(person: Person): WorkflowRun | undefined {

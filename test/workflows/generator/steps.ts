@@ -1,5 +1,4 @@
 import type { StepSpec } from "#api/kinds/job.ts";
-
 import { generateInputs } from "./inputs.ts";
 import {
   embed,
@@ -27,6 +26,9 @@ export interface StepOwner {
   readonly uploads: readonly string[];
 }
 
+/** The ID of a gate without outputs has this suffix, so that a user knows how to answer the gate. */
+export const plainGateSuffix = "plain";
+
 const jobScope: Scope = { values: ["job.attempt", "job.status"], tests: ["job.attempt == 1"] };
 
 /** Returns the steps, and a template that reads an output of one of them. */
@@ -38,24 +40,26 @@ export function generateSteps(context: GeneratorContext, owner: StepOwner): { st
   const count = dice.int(1, 3);
   for (let index = 1; index <= count; index++) {
     const kind = owner.kind === "action" ? "script" : dice.weighted({ script: 7, gate: 1.3, action: 1.2 });
-    const id = `${kind}${index}`;
+    const isPlainGate = kind === "gate" && dice.chance(0.4);
+    const id = `${kind}${index}${isPlainGate ? plainGateSuffix : ""}`;
     steps.push({
       id,
       ...(dice.chance(index === 1 ? 0.1 : 0.45) && { if: generateCondition(dice, scope) }),
-      ...(kind === "gate" ? generateGate(context) : generateWork(context, { ...owner, scope }, kind, id)),
+      ...(kind === "gate" ? generateGate(context, isPlainGate) : generateWork(context, { ...owner, scope }, kind, id)),
     });
-    const output = `steps.${id}.outputs.${kind === "gate" ? "ok" : "value"}`;
+    const output = isPlainGate ? `steps.${id}.outcome` : `steps.${id}.outputs.${kind === "gate" ? "ok" : "value"}`;
     outputs.push(output);
     scope = mergeScopes(scope, {
       values: [output, `${output} || 'none'`, `steps.${id}.outcome`, `steps.${id}.conclusion`],
-      tests: [kind === "gate" ? `${output} == 'yes'` : `steps.${id}.outcome == 'failure'`],
+      tests: [kind === "gate" && !isPlainGate ? `${output} == 'yes'` : `steps.${id}.outcome == 'failure'`],
     });
   }
   return { steps, output: embed(dice.pick(outputs)) };
 }
 
-function generateGate({ dice, approvers }: GeneratorContext): StepSpec {
+function generateGate({ dice, approvers }: GeneratorContext, isPlain: boolean): StepSpec {
   const ok = { options: ["yes", "no"], ...(dice.chance(0.8) && { default: dice.pick(["yes", "no"]) }) };
+  const outputs = !isPlain && { outputs: { ok } };
   if (approvers && dice.chance(0.25)) {
     const restriction = dice.pick([
       { users: ["alice"] },
@@ -64,9 +68,9 @@ function generateGate({ dice, approvers }: GeneratorContext): StepSpec {
       { excludeSubmitter: true },
     ]);
     // The duration ends a gate that nobody is allowed to approve.
-    return { suspend: { outputs: { ok }, approvers: restriction, duration: "5s" } };
+    return { suspend: { ...outputs, approvers: restriction, duration: "5s" } };
   }
-  return { suspend: { outputs: { ok }, ...(dice.chance(0.4) && { duration: dice.pick(["1s", "5s"]) }) } };
+  return { suspend: { ...outputs, ...(dice.chance(0.4) && { duration: dice.pick(["1s", "5s"]) }) } };
 }
 
 function generateWork(context: GeneratorContext, owner: StepOwner, kind: "script" | "action", id: string): StepSpec {

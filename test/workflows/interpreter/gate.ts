@@ -1,10 +1,11 @@
-import { answerAfterMs, requester } from "../scenario.ts";
+import { answerAfterMs, answerTo, requester } from "../scenario.ts";
 import type { Gate, Result, RunState } from "./state.ts";
 import { anyOf, type Predicate, type Task, toMs } from "./timeline.ts";
 
 /** Returns undefined if the gate cannot open without an answer. */
 export function defaultOutputs({ spec }: Gate): Result["outputs"] {
-  const ok = spec.outputs?.ok?.default;
+  if (spec.outputs === undefined) return {};
+  const ok = spec.outputs.ok?.default;
   return ok === undefined ? undefined : { ok };
 }
 
@@ -27,7 +28,7 @@ export function* runGate(run: RunState, id: string, spec: Gate["spec"], isEnding
   run.waitingGates.add(gate);
   yield anyOf(isClosed, time.after(answerAfterMs));
   yield anyOf(isClosed, time.latency());
-  const ok = run.answers?.[id] ?? "yes";
+  const ok = answerTo(id, run.answers);
   if (ok !== "reject" && !isClosed() && !mayApprove(run, gate)) {
     applied.add("gate: an approval is denied");
     yield isClosed;
@@ -43,5 +44,7 @@ export function* runGate(run: RunState, id: string, spec: Gate["spec"], isEnding
 
   yield time.latency(3);
   applied.add(ok === "reject" ? "gate: rejected" : "gate: approved");
-  return ok === "reject" ? { phase: "Failed", isFinal: true } : { phase: "Succeeded", outputs: { ok } };
+  return ok === "reject"
+    ? { phase: "Failed", isFinal: true }
+    : { phase: "Succeeded", outputs: spec.outputs ? { ok } : {} };
 }

@@ -84,7 +84,8 @@ export function hasCleanupJobsLeft(run: RunState): boolean {
 function* runJob(run: RunState, id: string, job: JobSpec): Task<JobResult> {
   yield () => needsOf(job).every((need) => run.jobs.has(need));
   const contexts = runContexts(run);
-  const runsNormally = holds(job.if, contexts, jobStatus(run, id, false));
+  const holdsNormally = holds(job.if, contexts, jobStatus(run, id, false));
+  const runsNormally = holdsNormally || run.startedMatrices.has(id);
   const runsAfterStop = holds(job.if, contexts, jobStatus(run, id, true));
   const isCancelled = anyOf(
     run.isTerminated,
@@ -103,7 +104,7 @@ function* runJob(run: RunState, id: string, job: JobSpec): Task<JobResult> {
   };
   const instance = { run, job, countAttempt, key: instanceKey(id), contexts, isCancelled, limits: [run.slots] };
   const result = job.strategy ? yield* runMatrix(instance, id) : yield* runInstance(instance);
-  return { ...result, ranForStop: !runsNormally };
+  return { ...result, ranForStop: !holdsNormally && runsAfterStop };
 }
 
 function* runMatrix(whole: Instance, id: string): Task<JobResult> {

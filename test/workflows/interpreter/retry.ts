@@ -91,7 +91,8 @@ export function applyRetry(
   for (const id of ids) {
     const result = resultOf(id);
     const isOutdated = [...changed, ...dependents].includes(id);
-    for (const { hasBatch, phase, matrix } of result.instances ?? [result]) {
+    for (const [index, { hasBatch, phase, matrix }] of (result.instances ?? [result]).entries()) {
+      if (matrix && (!keepsInstances(id) || (recomputed.includes(id) && hasMoved(current, id, index)))) continue;
       if (retry.failedItems && hasBatch && phase !== "Succeeded" && !isOutdated)
         next.continuedBatches.add(instanceKey(id, matrix));
     }
@@ -186,6 +187,11 @@ function usesChangedStrategy(run: StoredRun, id: string, index: number): boolean
   const before = required(run.jobs.get(id)?.instances);
   const after = tryEvaluate(() => expandMatrix(job, runContexts(run))) ?? [];
   const uses = (name: string) => JSON.stringify(job).includes(`strategy.${name}`);
-  const hasMoved = instanceKey(id, before[index]?.matrix) !== instanceKey(id, after[index]);
-  return (uses("job-total") && before.length !== after.length) || (uses("job-index") && hasMoved);
+  return (uses("job-total") && before.length !== after.length) || (uses("job-index") && hasMoved(run, id, index));
+}
+
+function hasMoved(run: StoredRun, id: string, index: number): boolean {
+  const before = required(run.jobs.get(id)?.instances);
+  const after = tryEvaluate(() => expandMatrix(required(run.workflow.jobs[id]), runContexts(run))) ?? [];
+  return instanceKey(id, before[index]?.matrix) !== instanceKey(id, after[index]);
 }

@@ -1,5 +1,5 @@
 /** Follows "Details of a Skip" in docs/reference/workflow-rules.md. */
-import type { JobSpec } from "#api/kinds/job.ts";
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Program } from "../generator/program.ts";
 import type { SkipSpec } from "../generator/retry.ts";
@@ -63,7 +63,8 @@ export function applySkip(
   const skipped: JobResult = { phase: "Skipped", isTolerated: true, outputs };
   for (const [other, result] of old.jobs)
     if (other !== id && !dependenciesOf(workflow, other).includes(id)) next.jobs.set(other, result);
-  if (!instances) next.jobs.set(id, skipped);
+  if (instances) next.startedMatrices.add(id);
+  else next.jobs.set(id, skipped);
   if (!instances && attempts.has(id)) next.attempts.set(id, required(attempts.get(id)) + 1);
   for (const instance of instances ?? []) {
     const { matrix = {}, called, isFailFastVictim } = instance;
@@ -82,7 +83,7 @@ function membersOf({ jobs }: StoredRun, id: string): readonly JobResult[] {
   return result.instances ?? [result];
 }
 
-/** Every generated gate has outputs, so a gate blocks the Skip unless a condition without a status function excluded it. */
+/** A gate blocks the Skip, unless it has opened and has no outputs, or a condition without a status function excluded it. */
 function hasBlockingGate(program: Program, run: StoredRun, id: string, result: JobResult): boolean {
   const job = required(run.workflow.jobs[id]);
   const { called, steps = {} } = result;
@@ -95,8 +96,9 @@ function hasBlockingGate(program: Program, run: StoredRun, id: string, result: J
     );
   const results = job.steps?.map((step) => steps[step.id ?? ""]) ?? [];
   const followsFailure = (index: number) => results.slice(0, index).some((step) => step && isUnfinished(step));
-  return (
-    job.steps?.some((step, index) => step.suspend && (followsFailure(index) || !isExcluded(step.if, results[index]))) ??
-    true
-  );
+  const blocks = ({ suspend, if: condition }: StepSpec, index: number) => {
+    if (!suspend || (!suspend.outputs && results[index]?.phase === "Succeeded")) return false;
+    return followsFailure(index) || !isExcluded(condition, results[index]);
+  };
+  return job.steps?.some(blocks) ?? true;
 }

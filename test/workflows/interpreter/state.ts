@@ -87,6 +87,8 @@ export interface RunState extends Environment {
   readonly jobs: Map<string, JobResult>;
   /** The instances that a Retry has kept of the matrices that run again, by {@link instanceKey}. */
   readonly keptInstances: ReadonlyMap<string, JobResult>;
+  /** The matrices in which a Skip has skipped an instance. They continue without evaluating their condition. */
+  readonly startedMatrices: Set<string>;
   /** The instances whose Batch a Retry continues, by {@link instanceKey}. */
   readonly continuedBatches: Set<string>;
   /** What the jobs and instances that continue from their failed step have kept, by {@link instanceKey}. */
@@ -210,6 +212,7 @@ export const newRunState = (workflow: WorkflowSpec, inputs: Contexts, scheduledT
   hasChangedInputs: false,
   jobs: new Map<string, JobResult>(),
   keptInstances: new Map<string, JobResult>(),
+  startedMatrices: new Set<string>(),
   continuedBatches: new Set<string>(),
   continuedJobs: new Map<string, KeptWork>(),
   continuedCalls: new Map<string, ContinuedCall>(),
