@@ -4,7 +4,7 @@ import { formatDuration, parseDuration } from "#util/duration.ts";
 import { fnv1a32, hash8, sha256 } from "#util/hash.ts";
 import { jsonBytes, jsonEqual, stableJson } from "#util/json.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { wholeNumber, wholeNumbers } from "./quantity.ts";
+import { amountsOf, wholeNumber } from "./quantity.ts";
 
 const durations: Record<string, { text: string | undefined; ms: number | undefined }> = {
   seconds: { text: "90s", ms: 90_000 },
@@ -76,8 +76,8 @@ test.each(Object.entries(quantities))("quantity: %s", (_, { text, value }) => {
 });
 
 test("one invalid quantity invalidates the whole map", () => {
-  expect(wholeNumbers({ runs: "2", gpu: 1 })).toEqual({ runs: 2, gpu: 1 });
-  expect(wholeNumbers({ runs: "2", gpu: "500m" })).toBeUndefined();
+  expect(amountsOf({ runs: "2", gpu: 1 })).toEqual({ runs: 2, gpu: 1 });
+  expect(amountsOf({ runs: "2", gpu: "500m" })).toBeUndefined();
 });
 
 test("a timestamp has six fractional digits and round-trips unchanged", () => {

@@ -1,10 +1,10 @@
 import type { Limits } from "./kinds/limits.ts";
-import { wholeNumbers } from "./quantity.ts";
+import { amountsOf } from "./quantity.ts";
 
 /** Limits in bytes and in numbers of processes. A limit that is absent or 0 does not apply. */
 export type LimitAmounts = { readonly [Name in keyof Limits]?: number };
 
-export const limitAmounts = (limits: Limits = {}): LimitAmounts => wholeNumbers(limits) ?? {};
+export const limitAmounts = (limits: Limits = {}): LimitAmounts => amountsOf(limits) ?? {};
 
 /** The reasons for which a Run is stopped to protect the other Runs in its Pod. */
 export const limitReasons = [

@@ -22,12 +22,21 @@ const form = /^\+?(\d+(?:\.\d*)?|\.\d+)([eE][+-]?\d{1,2})?(m|k|M|G|T|P|Ki|Mi|Gi|
 /** The named amounts of a Pod's logical capacity, or of a Run's requests. */
 export type Amounts = Readonly<Record<string, number>>;
 
+/** Named amounts as they are written in a spec. */
+export type Quantities = Readonly<Record<string, number | string>>;
+
 /**
  * Parses a quantity that is a non-negative integer, such as `2`, `"2"`, `"2k"`, `"1Ki"` or `"2000m"`. Returns `undefined` for
  * anything else (`"500m"`, `-1`, `"two"`, values above 2^53), because logical capacity is a count.
  */
 export function wholeNumber(quantity: number | string): number | undefined {
   if (typeof quantity === "number" && Number.isSafeInteger(quantity) && quantity > 0) return quantity;
+  const parsed = parse(quantity);
+  return parsed?.isExact ? parsed.value : undefined;
+}
+
+/** Parses a non-negative quantity, multiplies it by `scale`, and rounds it up to an integer. */
+function parse(quantity: number | string, scale = 1n): { value: number; isExact: boolean } | undefined {
   const text = String(quantity);
   const match = text.length > maxLength ? null : form.exec(text);
   if (match === null) return undefined;
@@ -36,21 +45,48 @@ export function wholeNumber(quantity: number | string): number | undefined {
   const [whole = "", fraction = ""] = digits.split(".");
   const power = Number(exponent.slice(1)) - fraction.length - (suffix === "m" ? 3 : 0);
   // Use integer arithmetic, because in floating point 1.001k would be slightly less than 1001.
-  const over = BigInt(whole + fraction) * (suffixes[suffix] ?? 1n) * 10n ** BigInt(Math.max(0, power));
+  const over = scale * BigInt(whole + fraction) * (suffixes[suffix] ?? 1n) * 10n ** BigInt(Math.max(0, power));
   const under = 10n ** BigInt(Math.max(0, -power));
-  const value = Number(over / under);
-  return over % under === 0n && Number.isSafeInteger(value) ? value : undefined;
+  const value = Number((over + under - 1n) / under);
+  return Number.isSafeInteger(value) ? { value, isExact: over % under === 0n } : undefined;
 }
 
-/** Parses every value in a map of quantities. Returns `undefined` if any value is not an integer. */
-export function wholeNumbers(quantities: Readonly<Record<string, number | string>>): Amounts | undefined {
+/** CPU amounts are multiples of this fraction of a core, so that their sums are exact and three times 100m fits into 300m. */
+const cpuStep = 2 ** -20;
+
+/** Parses an amount of a resource. As in Kubernetes, `memory` is rounded up to bytes and `cpu` to `1m`. Other resources are counts. */
+export function amountOf(name: string, quantity: number | string): number | undefined {
+  if (name === "memory") return parse(quantity)?.value;
+  if (name !== "cpu") return wholeNumber(quantity);
+  const millicores = parse(quantity, 1000n)?.value;
+  return millicores === undefined ? undefined : Math.floor(millicores / 1000 / cpuStep) * cpuStep;
+}
+
+/** Parses every value in a map of quantities. Returns `undefined` if any value is invalid. */
+export function amountsOf(quantities: Quantities): Amounts | undefined {
   const amounts: Record<string, number> = {};
   for (const [name, quantity] of Object.entries(quantities)) {
-    const value = wholeNumber(quantity);
+    const value = amountOf(name, quantity);
     if (value === undefined) return undefined;
     amounts[name] = value;
   }
   return amounts;
+}
+
+/** Formats an amount as a short quantity that has exactly the same value, such as `2.3Gi`. */
+export function formatAmount(name: string, amount: number): string {
+  const inUnit = (unit: string) => Number((amount / Number(suffixes[unit])).toFixed(3));
+  const units = name === "memory" ? ["Ti", "Gi", "Mi", "G", "M", "Ki"] : [];
+  const unit = units.find((each) => inUnit(each) >= 1 && amountOf(name, `${inUnit(each)}${each}`) === amount) ?? "";
+  return `${inUnit(unit)}${unit}`;
+}
+
+/** `gpu 1, memory 2.5Gi, runs 2` */
+export function formatAmounts(amounts: Amounts): string {
+  return Object.entries(amounts)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, amount]) => `${name} ${formatAmount(name, amount)}`)
+    .join(", ");
 }
 
 /** Also accepts quantities that are not whole numbers, such as `100m` and `0.1Gi`. */

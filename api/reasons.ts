@@ -101,8 +101,8 @@ const waiting = {
   RuntimeNotFound: ["The specified Runtime does not exist.", "Create the Runtime, or correct spec.runtime or runs-on."],
   NoReadyPods: ["The Runtime has no ready Pods.", "Check the Runtime's Pods and conditions."],
   InsufficientCapacity: [
-    "All of the Runtime's Pods are full.",
-    "Wait for other Runs to finish, or increase the Runtime's spec.replicas, autoscaling.maxReplicas or capacity.resources.",
+    "All of the Runtime's Pods are full, or too small for the request.",
+    "Wait for other Runs to finish, or increase the Runtime's spec.replicas, autoscaling.maxReplicas or capacity.resources. If the request can never fit, lower resources.requests.",
   ],
   WorkspaceNotFound: ["The specified workspace does not exist.", "Create the PersistentWorkspace."],
   WorkspaceNotBound: ["The workspace is not bound to a Pod yet.", "Wait until the Runtime has a ready Pod."],

@@ -2,7 +2,7 @@ import { exponentialDelay } from "#util/backoff.ts";
 import { parseDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
 import type { Run, RunPhase, RunSpec, RunStatus } from "./kinds/run.ts";
-import { type Amounts, wholeNumbers } from "./quantity.ts";
+import { type Amounts, amountsOf } from "./quantity.ts";
 import { finalRunFailures, type RunFailureReason } from "./reasons.ts";
 import { runPhases } from "./run-phases.ts";
 
@@ -22,11 +22,11 @@ export const unfinishedRuns = runPhases
   .join(",");
 
 /**
- * Returns the logical capacity that a Run uses: its requests, with `runs: 1` by default. Returns `undefined` if a request is not
- * an integer. Such a Run can never be scheduled (InvalidResources).
+ * Returns the logical capacity that a Run uses: its requests, with `runs: 1` by default. Returns `undefined` if a request is
+ * invalid. Such a Run can never be scheduled (InvalidResources).
  */
 export function requestsOf(spec: Pick<RunSpec, "resources">): Amounts | undefined {
-  return wholeNumbers({ runs: 1, ...spec.resources?.requests });
+  return amountsOf({ runs: 1, ...spec.resources?.requests });
 }
 
 /** Returns the timeout of one attempt in milliseconds, or `undefined` if there is no limit. */

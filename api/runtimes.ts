@@ -1,6 +1,7 @@
 import { parseDuration } from "#util/duration.ts";
+import type { RunSpec } from "./kinds/run.ts";
 import type { Runtime, RuntimeSpec } from "./kinds/runtime.ts";
-import { type Amounts, wholeNumbers } from "./quantity.ts";
+import { type Amounts, amountOf, amountsOf, formatAmount, type Quantities } from "./quantity.ts";
 
 /** Accessors for a Runtime's spec, with defaults applied. */
 
@@ -11,11 +12,31 @@ export const defaultRuns = 2;
 export const defaultDrainMs = 300_000;
 
 /**
- * Returns the logical capacity of each Pod, with `runs: 2` by default. Returns `undefined` if an amount is not an integer, which
- * admission rejects.
+ * Returns the logical capacity of each Pod. By default, it has `runs: 2`, and the memory limit of the runtime container as
+ * `memory`. Returns `undefined` if an amount is invalid, which admission rejects.
  */
-export function capacityOf(spec: Pick<RuntimeSpec, "capacity">): Amounts | undefined {
-  return wholeNumbers({ runs: defaultRuns, ...spec.capacity?.resources });
+export function capacityOf(spec: Partial<Pick<RuntimeSpec, "capacity" | "template">>): Amounts | undefined {
+  const container = spec.template?.spec.containers[0] as { resources?: { limits?: Quantities } } | undefined;
+  const memory = amountOf("memory", container?.resources?.limits?.memory ?? 0);
+  return amountsOf({ runs: defaultRuns, ...(memory ? { memory } : {}), ...spec.capacity?.resources });
+}
+
+/** Returns why even an empty Pod of the Runtime is too small for the requests, or `undefined` if they fit. */
+export function whyNeverFits(work: Pick<RunSpec, "resources">, runtime: Runtime | undefined): string | undefined {
+  if (runtime === undefined || work.resources?.requests === undefined) return undefined;
+  const capacity = new Map(Object.entries(capacityOf(runtime.spec) ?? {}));
+  for (const [name, amount] of Object.entries(amountsOf(work.resources.requests) ?? {})) {
+    const available = capacity.get(name) ?? 0;
+    if (amount <= available) continue;
+    const isDerived = name === "memory" && runtime.spec.capacity?.resources?.memory === undefined;
+    const setting = isDerived ? "the memory limit of its runtime container" : `its spec.capacity.resources.${name}`;
+    const detail =
+      available === 0
+        ? `no ${name}; remove the request, or set ${setting}`
+        : `${formatAmount(name, available)}; request less, or raise ${setting}`;
+    return `the request for ${name} ${formatAmount(name, amount)} can never fit, because a Pod of Runtime ${runtime.metadata.name} offers ${detail}`;
+  }
+  return undefined;
 }
 
 /** Returns the number of warm Pods in the pool. */

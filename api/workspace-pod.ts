@@ -1,7 +1,10 @@
-/** Decides which containers a Runtime allows in the dedicated Pod of a workspace. */
+/** Decides which containers and sizes a Runtime allows in the dedicated Pod of a workspace. */
+
 import type { PersistentWorkspace, WorkspacePod } from "./kinds/persistent-workspace.ts";
 import type { Runtime } from "./kinds/runtime.ts";
 import { servicePrefix } from "./pod-layout.ts";
+import { amountOf, formatAmount } from "./quantity.ts";
+import { capacityOf } from "./runtimes.ts";
 
 export const isDedicated = ({ spec }: Pick<PersistentWorkspace, "spec">): boolean => spec.mode === "DedicatedPod";
 
@@ -32,7 +35,7 @@ export function isImageAllowed(image: string, allowed: readonly string[] = []): 
  * @param hasContainers false on a local cluster
  */
 export function whyPodIsRejected(
-  { image, services = [] }: WorkspacePod,
+  { image, services = [], requests = {} }: WorkspacePod,
   { metadata, spec }: Runtime,
   hasContainers: boolean,
 ): string | undefined {
@@ -50,5 +53,29 @@ export function whyPodIsRejected(
     if ([...(containers ?? []), ...initContainers].some((container) => container.name === servicePrefix + name))
       return `the template of ${runtime} already has a container named ${servicePrefix}${name}; rename the service`;
   }
+  const maximums = new Map(Object.entries(spec.isolatedPods?.maxResources ?? {}));
+  const capacity = new Map(Object.entries(capacityOf(spec) ?? {}));
+  for (const [name, quantity] of Object.entries(requests)) {
+    const allowed = amountOf(name, maximums.get(name) ?? capacity.get(name) ?? 0) ?? 0;
+    if ((amountOf(name, quantity) ?? Number.POSITIVE_INFINITY) <= allowed) continue;
+    const field = isContainerResource(name) ? "spec.isolatedPods.maxResources" : "spec.capacity.resources";
+    const most = allowed === 0 ? "none" : `at most ${formatAmount(name, allowed)}`;
+    return `the isolated Pod requests ${name} ${quantity}, but ${runtime} allows ${most}; change the request, or ${field} of the Runtime`;
+  }
   return undefined;
+}
+
+/** Whether a job can size its container by this resource. The name of a device always has a domain. */
+export const isContainerResource = (name: string): boolean => name === "cpu" || name === "memory" || name.includes("/");
+
+/** Returns how the Pod differs from the Runtime's template, or undefined if a warm Pod will do. */
+export function customPodOf(
+  { requests = {}, ...containers }: WorkspacePod,
+  { spec }: Runtime,
+): WorkspacePod | undefined {
+  const sizes = Object.entries(requests).filter(
+    ([name, quantity]) => Object.hasOwn(spec.isolatedPods?.maxResources ?? {}, name) && amountOf(name, quantity) !== 0,
+  );
+  if (sizes.length > 0) return { ...containers, requests: Object.fromEntries(sizes) };
+  return Object.keys(containers).length > 0 ? containers : undefined;
 }

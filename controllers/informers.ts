@@ -111,6 +111,10 @@ export function createInformers(deps: ControllerDeps) {
           run.status?.reason === "DiskPressure" ? inNamespace(run, run.spec.workspace?.name) : [],
         awaitsPod: (run) => (awaitsPod(run) ? inNamespace(run, run.spec.runtime) : []),
         owner: controllerOf,
+        requestsIn: (run) =>
+          run.spec.resources?.requests && run.spec.workspace
+            ? controllerOf(run).map((owner) => `${owner}/${run.spec.workspace?.name}`)
+            : [],
         executesIn: executionGroups.run,
         ownerOfUnfinished: (run) => (isTerminal(run.status?.phase) ? [] : controllerOf(run)),
       },

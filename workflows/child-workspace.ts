@@ -9,7 +9,7 @@ import { childMeta } from "./child-meta.ts";
 export interface ChildWorkspaceInput {
   readonly owner: WorkflowRun;
   readonly job: { readonly id: string; readonly runsOn: string };
-  /** Set if the job needs a dedicated Pod. It is empty if that Pod has no containers of the job. */
+  /** Set if the job needs a dedicated Pod. It is empty if that Pod has no containers or requests of the job. */
   readonly pod?: WorkspacePod | undefined;
   /** The saved files of a job that is moving. */
   readonly archive?: string | undefined;
@@ -40,7 +40,7 @@ export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorksp
     spec: {
       runtime: job.runsOn,
       mode: pod === undefined ? "RuntimePodLocal" : "DedicatedPod",
-      ...((pod?.image ?? pod?.services) && { pod }),
+      ...((pod?.image ?? pod?.services ?? pod?.requests) && { pod }),
       ...(archive !== undefined && { restoreFrom: { name, archive } }),
       cleanupPolicy: "DeleteAfterTTL",
     },

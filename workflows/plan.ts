@@ -12,6 +12,7 @@ import type { InputPlan, InputValue } from "./inputs.ts";
 import type { JobForm, WorkflowForm } from "./plain/github-forms.ts";
 import type { ListedStep } from "./plain/github-steps.ts";
 import type { ArtifactReference, ArtifactSource } from "./references.ts";
+import type { ResourcesPlan } from "./resources.ts";
 import type { StepTask } from "./runner-protocol.ts";
 import type { Language } from "./script/language.ts";
 
@@ -149,8 +150,7 @@ export interface StepsWork {
   /** The `runs-on` of a job that also has a `container`. An isolated job runs the image in a Pod of this Runtime. */
   readonly host?: { readonly runsOn: Template; readonly image: Template };
   readonly isolation?: JobSpec["isolation"];
-  /** Copied to the Run of each step. */
-  readonly resources?: JobSpec["resources"];
+  readonly resources?: ResourcesPlan;
   readonly identity?: JobSpec["identity"];
   readonly steps: readonly StepPlan[];
 }
@@ -178,9 +178,9 @@ export interface BatchWork {
   readonly pipefail: boolean;
   readonly items?: Template;
   readonly itemsFrom?: ArtifactSource;
+  readonly resources?: ResourcesPlan;
   /** The fields that are copied to the Batch. */
   readonly settings: Omit<JobBatch, "run" | "items" | "itemsFrom" | "artifacts"> &
-    Pick<JobSpec, "resources"> &
     Pick<BatchSpec, "keepFiles" | "combine">;
 }
 

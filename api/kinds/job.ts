@@ -336,11 +336,20 @@ export const JobSpec = Type.Object(
     resources: Type.Optional(
       Type.Object(
         {
-          limits: Limits(
-            "Limits above which a step fails. They include the files and background processes of earlier steps.",
+          requests: Type.Optional(
+            MapOf(AnyValue(), {
+              description:
+                "Resources that the job needs, such as `memory: 2.5Gi`. The job waits until a shared Pod has them free. In an isolated job, they size the Pod, up to the Runtime's `isolatedPods.maxResources`. Values can contain expressions.",
+              maxProperties: 8,
+            }),
+          ),
+          limits: Type.Optional(
+            Limits(
+              "Limits above which a step fails. They include the files and background processes of earlier steps.",
+            ),
           ),
         },
-        { description: "Resources that the job can use." },
+        { description: "Resources that the job reserves, and limits on what it can use." },
       ),
     ),
     identity: Type.Optional(IdentityRequest),

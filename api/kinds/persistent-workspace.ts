@@ -6,8 +6,10 @@ import {
   immutable,
   LabelName,
   ListMap,
+  MapOf,
   ObjectName,
   ObservedGeneration,
+  Quantity,
   reasonAndMessage,
   Time,
 } from "../schema.ts";
@@ -65,6 +67,13 @@ const WorkspacePod = Type.Object(
   {
     image: Type.Optional(
       Image("Image in which Runs execute, instead of the Runtime's image. Scripts without a `#!` line run with `sh`."),
+    ),
+    requests: Type.Optional(
+      MapOf(Quantity(), {
+        description:
+          "Resources of the container in which Runs execute, up to the Runtime's `isolatedPods.maxResources`. A resource that is not listed there must fit into the Runtime's capacity. The Runs of the workspace do not need to request them again.",
+        maxProperties: 8,
+      }),
     ),
     services: Type.Optional(
       ListMap(PodService, ["name"], { description: "Containers that run next to the Runs.", maxItems: 16 }),

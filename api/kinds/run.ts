@@ -260,7 +260,7 @@ export const RunSpec = Type.Object(
           requests: Type.Optional(
             MapOf(Quantity(), {
               description:
-                "Amount of each resource in the Runtime's `spec.capacity` that the Run uses, in whole numbers. Defaults to `runs: 1`.",
+                "Amount of each resource in the Runtime's `spec.capacity` that the Run uses, such as `memory: 2.5Gi`. Resources other than `memory` and `cpu` are whole numbers. Defaults to `runs: 1`.",
               maxProperties: 16,
             }),
           ),

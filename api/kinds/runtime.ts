@@ -357,6 +357,9 @@ export const RuntimeSpec = Type.Object(
               maxItems: 128,
             }),
           ),
+          maxResources: ResourceList(
+            "Largest amounts of `cpu`, `memory` and devices, such as `nvidia.com/gpu`, that an isolated job can request for its Pod. A job cannot change a resource that is not listed.",
+          ),
           allowSudo: Type.Optional(
             Type.Boolean({
               description:
@@ -390,7 +393,7 @@ export const RuntimeSpec = Type.Object(
           resources: Type.Optional(
             MapOf(Quantity(), {
               description:
-                "Named resources that each Pod offers to Runs, such as `runs` or a number of licenses. Defaults to `runs: 2`.",
+                "Named resources that each Pod offers to Runs, such as `runs` or a number of licenses. `runs` defaults to 2, and `memory` to the memory limit of the `runtime` container.",
               maxProperties: 16,
             }),
           ),
@@ -403,6 +406,9 @@ export const RuntimeSpec = Type.Object(
         description:
           "Whether Landlock keeps the Runs of a shared Pod from reading or deleting each other's files. On a node without Landlock, a Pod executes Runs unconfined with `BestEffort`, and does not become ready with `Required`. A change replaces the Pods. Defaults to `Disabled`.",
       }),
+    ),
+    defaultJobRequests: ResourceList(
+      "Requests of each workflow job on a shared Pod, such as `memory: 1Gi`. A job's `resources.requests` override them by name. A change does not affect jobs that have started.",
     ),
     defaultLimits: Type.Optional(Limits("Limits for each Run that does not set its own. A change replaces the Pods.")),
     workspace: Type.Optional(Workspace),

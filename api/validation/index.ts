@@ -8,11 +8,13 @@ import { type Kind, kinds } from "../crd/kinds.ts";
 import type { FieldError } from "../field-error.ts";
 import type { Batch } from "../kinds/batch.ts";
 import type { FunctionResource } from "../kinds/function.ts";
+import type { PersistentWorkspace } from "../kinds/persistent-workspace.ts";
 import type { Run } from "../kinds/run.ts";
 import type { Runtime } from "../kinds/runtime.ts";
 import type { WorkflowRun } from "../kinds/workflow-run.ts";
 import type { KubeObject } from "../meta.ts";
 import { newlyUnsupported, unsupported } from "../unsupported.ts";
+import { checkAmounts, checkJobAmount } from "./amounts.ts";
 import { batchAsRun, batchRules, inBatch, runChunk } from "./batch.ts";
 import { functionRules, inTemplate, templateAsRun } from "./function.ts";
 import { checkImmutable } from "./immutable.ts";
@@ -22,7 +24,14 @@ import { runCache, runDurations, runEnvironment, runIsolation, runPaths, runReso
 import { runAffinity } from "./run-affinity.ts";
 import { runFunction } from "./run-function.ts";
 import { runSource } from "./run-source.ts";
-import { runtimeCapacity, runtimeDurations, runtimeServiceAccount, runtimeSudo, runtimeVolumes } from "./runtime.ts";
+import {
+  runtimeCapacity,
+  runtimeDefaultRequests,
+  runtimeDurations,
+  runtimeServiceAccount,
+  runtimeSudo,
+  runtimeVolumes,
+} from "./runtime.ts";
 import { runtimeBucket } from "./runtime-bucket.ts";
 import { runtimeContainers } from "./runtime-containers.ts";
 import { runtimeIdentity, runtimeProgramAccount } from "./runtime-identity.ts";
@@ -55,12 +64,15 @@ const runtimeRules: readonly Rule<Runtime>[] = [
   runtimeServiceAccount,
   runtimeBucket,
   runtimeCapacity,
+  runtimeDefaultRequests,
   runtimeDurations,
 ];
 const templateRule: Rule<FunctionResource> = (object) =>
   runRules.flatMap((rule) => rule(templateAsRun(object))).map(inTemplate);
 const programRule: Rule<Batch> = (object) => runRules.flatMap((rule) => rule(batchAsRun(object))).map(inBatch);
 const workflowRunRules: readonly Rule<WorkflowRun>[] = [workflowRunDurations];
+const workspaceRequests: Rule<PersistentWorkspace> = ({ spec }) =>
+  checkAmounts(["spec", "pod", "requests"], spec.pod?.requests, checkJobAmount);
 
 /** The kinds that have additional rules. */
 const rulesOf: Partial<Record<Kind, readonly Rule<never>[]>> = {
@@ -69,6 +81,7 @@ const rulesOf: Partial<Record<Kind, readonly Rule<never>[]>> = {
   Function: [...functionRules, templateRule],
   Batch: [...batchRules, programRule],
   WorkflowRun: workflowRunRules,
+  PersistentWorkspace: [workspaceRequests],
 };
 
 /** The schema has already been validated, so the object has the type of its kind. */

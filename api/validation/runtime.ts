@@ -1,7 +1,8 @@
 import type { Runtime } from "../kinds/runtime.ts";
 import { group } from "../labels.ts";
 import { isReservedVolume, reservedMount } from "../pod-layout.ts";
-import { checkAmounts, checkLimits } from "./amounts.ts";
+import { whyNeverFits } from "../runtimes.ts";
+import { checkAmounts, checkContainerAmount, checkJobAmount, checkLimits } from "./amounts.ts";
 import { checkDuration } from "./duration.ts";
 import { containersOf, listOf, objectOf } from "./pod-template.ts";
 import type { Rule } from "./rule.ts";
@@ -10,7 +11,17 @@ import { forbidden, invalid } from "./rule.ts";
 export const runtimeCapacity: Rule<Runtime> = ({ spec }) => [
   ...checkAmounts(["spec", "capacity", "resources"], spec.capacity?.resources),
   ...checkLimits("spec.defaultLimits", spec.defaultLimits),
+  ...checkAmounts(["spec", "isolatedPods", "maxResources"], spec.isolatedPods?.maxResources, checkContainerAmount),
 ];
+
+/** A default that does not fit would keep every job waiting. */
+export const runtimeDefaultRequests: Rule<Runtime> = (runtime) => {
+  const { defaultJobRequests: requests } = runtime.spec;
+  const problem = requests && whyNeverFits({ resources: { requests } }, runtime);
+  return problem === undefined
+    ? checkAmounts(["spec", "defaultJobRequests"], requests, checkJobAmount)
+    : [invalid("spec.defaultJobRequests", problem, "Choose defaults that fit on one Pod.")];
+};
 
 /** One day. A Pod that takes longer to replace has been forgotten rather than drained. */
 const maxDrainMs = 24 * 3_600_000;

@@ -113,7 +113,10 @@ runtimes:
     autoscaling: {}
     # Number of Runs that each Pod can execute at the same time.
     runs: 2
-    # Pods that each serve a single Run or job with `isolation: Pod`, for example `{ warm: 2, max: 20 }`.
+    # Other resources that each Pod offers to Runs and jobs, for example `{ licenses: 1 }`. `memory` defaults to the memory limit.
+    capacity: {}
+    # Pods that each serve a single Run or job with `isolation: Pod`, for example `{ warm: 2, max: 20 }`. To let jobs size their
+    # Pods, add a ceiling such as `maxResources: { cpu: 8, memory: 32Gi }`.
     isolatedPods: {}
     # How Pods are replaced, for example `{ maxUnavailable: 25%, waitTimeout: 12h }`.
     rollout: {}
@@ -128,6 +131,8 @@ runtimes:
     resources:
       requests: { cpu: 250m, memory: 256Mi }
       limits: { memory: 2Gi }
+    # Requests for each workflow job that does not set its own, for example `{ memory: 1Gi }`.
+    defaultJobRequests: {}
     # Limits for each Run that does not set its own, for example `{ memory: 1Gi, disk: 4Gi, processes: 1000 }`.
     defaultLimits: {}
     # The volume to mount at `/workspace`, as a Kubernetes volume source. Shortly before `sizeLimit`, the Run that is filling it fails.

@@ -2,6 +2,7 @@ import { sharedCoresAnnotation } from "#api/batches.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { New } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
+import { capacityOf } from "#api/runtimes.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
@@ -9,6 +10,7 @@ import { isAlreadyExists } from "#kube/transport.ts";
 import { waitForRuntime } from "#sdk/runs/runs.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
+import { localPodMemory } from "../system/memory.ts";
 
 /** The built-in Runtimes. A local cluster pulls no images; they matter only on a real cluster. */
 const images = {
@@ -55,7 +57,16 @@ export async function provideRuntimes(
   const { client } = deps;
   await unlessThere(() => client.of(persistentVolumeClaims).create(artifactClaim(namespace)));
   for (const name of wanted) await unlessThere(() => client.of(runtimes).create(runtimeOf(name, namespace)));
+  for (const name of wanted) await addMemory(client, name);
   await Promise.all(wanted.map((name) => waitForRuntime(name, { ...deps, namespace }, signal)));
+}
+
+/** The built-in Runtimes that 0.3.0 has stored in a state directory offer no memory. */
+async function addMemory(client: Client, name: Name): Promise<void> {
+  const { metadata, spec } = await client.of(runtimes).get({ name, namespace });
+  const isBuiltIn = metadata.annotations?.[sharedCoresAnnotation] !== undefined;
+  if (!isBuiltIn || capacityOf(spec)?.memory !== undefined) return;
+  await client.of(runtimes).patch(metadata, { spec: { capacity: { resources: { memory: localPodMemory() } } } });
 }
 
 async function unlessThere(create: () => Promise<unknown>): Promise<void> {
@@ -78,7 +89,7 @@ export function runtimeOf(name: Name, namespace: string): New<Runtime> {
       replicas: 1,
       autoscaling: { maxReplicas: 8 },
       isolatedPods: { max: 32 },
-      capacity: { resources: { runs: 4 } },
+      capacity: { resources: { runs: 4, memory: localPodMemory() } },
       server: { type: "Injected", interpreter: name },
       template: { spec: { containers: [{ name: "runtime", image: images[name] }] } },
       artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: claim } },

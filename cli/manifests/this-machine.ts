@@ -11,6 +11,7 @@ import { writtenRuntime } from "#workflows/runtime-name.ts";
 import type { Map_ } from "#workflows/written-values.ts";
 import type { InputFiles } from "../environment.ts";
 import { cacheDirectory } from "../system/cache-directory.ts";
+import { localPodMemory } from "../system/memory.ts";
 import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";
 
@@ -123,7 +124,7 @@ export function machineObjects(
   const claim = "this-machine-artifacts";
   const spec = {
     replicas: 1,
-    capacity: { resources: { runs: 32 } },
+    capacity: { resources: { runs: 32, memory: localPodMemory() } },
     server: { type: "Injected", interpreter: "bash" },
     template: { spec: { containers: [{ name: "runtime", image: "docker.io/library/ubuntu:24.04" }] } },
     artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: claim } },

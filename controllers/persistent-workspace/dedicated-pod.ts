@@ -4,7 +4,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { podContainers, servicePrefix } from "#api/pod-layout.ts";
 import { isolatedPodsOf } from "#api/runtimes.ts";
-import { whyPodIsRejected } from "#api/workspace-pod.ts";
+import { customPodOf, whyPodIsRejected } from "#api/workspace-pod.ts";
 import { isReady } from "#controllers/pods.ts";
 import { type ContainerStatus, conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
@@ -35,8 +35,9 @@ const blockedBy = (problem: PodProblem): PodProgress => ({ problems: [problem], 
 
 export function podProgress(seen: SeenPod, { now, hasPassed }: ReconcileTime): PodProgress {
   const { workspace, runtime, hasContainers, set, pod } = seen;
-  const { pod: containers } = workspace.spec;
-  const rejection = containers && whyPodIsRejected(containers, runtime, hasContainers);
+  const { pod: requested } = workspace.spec;
+  const containers = requested && customPodOf(requested, runtime);
+  const rejection = requested && whyPodIsRejected(requested, runtime, hasContainers);
   if (rejection !== undefined) return blockedBy({ kind: "NotAllowedByRuntime", message: rejection });
   if (set === undefined && seen.refusal !== undefined)
     return blockedBy({

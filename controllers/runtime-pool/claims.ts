@@ -3,7 +3,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { capacityOf } from "#api/runtimes.ts";
-import { whyPodIsRejected } from "#api/workspace-pod.ts";
+import { customPodOf, whyPodIsRejected } from "#api/workspace-pod.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { workloadOf } from "#controllers/scheduler/workload.ts";
 import { parseTime } from "#util/time.ts";
@@ -40,6 +40,7 @@ export function claimsOf(
         informers.runs.byIndex("workspace", keyOf(workspace)).length > 0;
       if (!isBound && (!isWanted || (pod && whyPodIsRejected(pod, runtime, hasContainers)))) return [];
       const runsAhead = isBound ? 0 : waitingRuns.filter((time) => time < createdAt(workspace)).length;
-      return [{ uid, isBound, hasContainers: pod !== undefined, runsAhead, ...(pod && { pod }) }];
+      const custom = pod && customPodOf(pod, runtime);
+      return [{ uid, isBound, hasContainers: custom !== undefined, runsAhead, ...(custom && { pod: custom }) }];
     });
 }

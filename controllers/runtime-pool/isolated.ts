@@ -26,7 +26,7 @@ const unreadyMs = 120_000;
 export interface Claim {
   readonly uid: string;
   readonly isBound: boolean;
-  /** Whether it specifies containers, so that it cannot use a warm Pod. */
+  /** Whether it specifies containers or their size, so that it cannot use a warm Pod. */
   readonly hasContainers: boolean;
   /** The number of Runs that have waited longer for a Pod. */
   readonly runsAhead: number;

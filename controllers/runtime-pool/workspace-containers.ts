@@ -2,25 +2,29 @@
 import type { PodService, WorkspacePod } from "#api/kinds/persistent-workspace.ts";
 import { annotations } from "#api/labels.ts";
 import { podContainers, servicePrefix } from "#api/pod-layout.ts";
-import { approximateAmount } from "#api/quantity.ts";
+import { amountOf, approximateAmount, type Quantities, wholeNumber } from "#api/quantity.ts";
 import { databaseUser, type ServiceUser } from "#api/service-users.ts";
 import type { Container, PodTemplateSpec } from "#kube/builtin.ts";
 
-/** The workspace chooses only images, variables, health checks and non-root users. All access to the node and to volumes comes from the Runtime. */
+/** The workspace chooses only images, sizes, variables, health checks and non-root users. All access to the node and to volumes comes from the Runtime. */
 export function withContainers(
   { metadata, spec }: PodTemplateSpec,
-  { image, services = [] }: WorkspacePod,
+  { image, services = [], requests }: WorkspacePod,
 ): PodTemplateSpec {
   const runtime = spec.containers.find(({ name }) => name === podContainers.runtime);
   const aliases = [...((spec.hostAliases ?? []) as { readonly ip: string; readonly hostnames?: string[] }[])];
   const loopback = aliases.find(({ ip }) => ip === "127.0.0.1");
   const hostnames = [...(loopback?.hostnames ?? []), ...services.map(({ name }) => name)];
+  const customize = (container: Container): Container => ({
+    ...(image === undefined ? container : withImage(container, image)),
+    ...(requests && { resources: withRequests(container.resources, requests) }),
+  });
   return {
     ...(metadata && { metadata: withoutCloudRole(metadata, services) }),
     spec: {
       ...spec,
       containers: [
-        ...spec.containers.map((one) => (one === runtime && image !== undefined ? withImage(one, image) : one)),
+        ...spec.containers.map((one) => (one === runtime ? customize(one) : one)),
         ...services.map((service) => serviceContainer(service, runtime)),
       ],
       ...(services.length > 0 && {
@@ -46,6 +50,21 @@ function withImage(container: Container, image: string): Container {
   const { postStart: _hook, ...lifecycle } = (container.lifecycle ?? {}) as Record<string, unknown>;
   const args = (container.args ?? []).filter((arg) => !/^--(interpreter|command)=/.test(arg));
   return { ...rest, image, lifecycle, args: [...args, "--command=sh"] };
+}
+
+/** Raises each limit of the template that is below its request. Kubernetes requires the limit of a device to equal its request. */
+function withRequests(template: Container["resources"], sizes: Quantities): NonNullable<Container["resources"]> {
+  const requests = { ...template?.requests };
+  const limits = { ...template?.limits };
+  for (const [name, quantity] of Object.entries(sizes)) {
+    const amount = amountOf(name, quantity) ?? 0;
+    // Kubernetes warns about a fraction of a byte, as in 2.3Gi.
+    const size = String(name === "memory" && wholeNumber(quantity) === undefined ? amount : quantity);
+    const limit = amountOf(name, limits[name] ?? "") ?? Number.POSITIVE_INFINITY;
+    requests[name] = size;
+    if (name.includes("/") || limit < amount) limits[name] = size;
+  }
+  return { ...template, requests, limits };
 }
 
 /** Kubernetes expands `$(NAME)` in variables and in the commands of probes. */

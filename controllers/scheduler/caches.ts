@@ -6,6 +6,7 @@ import { podContainers } from "#api/pod-layout.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { isIgnoredAfterRestore } from "#api/restored.ts";
 import { unfinishedRuns } from "#api/runs.ts";
+import { capacityOf } from "#api/runtimes.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
@@ -98,7 +99,9 @@ function trimMode(mode: NonNullable<Run["spec"]["mode"]>): typeof mode {
 
 export function trimRuntime(runtime: Runtime): Runtime {
   const { annotations: _annotations, ...metadata } = runtime.metadata;
-  return { ...runtime, metadata, spec: { ...runtime.spec, template: { spec: { containers: [] } } } };
+  // The memory capacity can come from the template.
+  const capacity = { resources: { ...(capacityOf(runtime.spec) ?? runtime.spec.capacity?.resources) } };
+  return { ...runtime, metadata, spec: { ...runtime.spec, capacity, template: { spec: { containers: [] } } } };
 }
 
 export function trimPod(pod: Pod): Pod {

@@ -1,4 +1,4 @@
-import type { Amounts } from "#api/quantity.ts";
+import { type Amounts, formatAmounts } from "#api/quantity.ts";
 import type { WaitingReason } from "#api/reasons.ts";
 import { withoutCohort } from "./filters/run-affinity.ts";
 import { withoutWorkspace } from "./filters/workspace.ts";
@@ -80,9 +80,9 @@ export function explain(run: Workload, snapshot: Snapshot, refusals: Refusals): 
   switch (reason) {
     case "InsufficientCapacity": {
       const hopeless = lasting && exceeds(run.requests, runtime.capacity);
-      const what = `the resource request (${amounts(run.requests)}${run.exclusive ? ", dedicated Pod" : ""})`;
+      const what = `the resource request (${formatAmounts(run.requests)}${run.exclusive ? ", dedicated Pod" : ""})`;
       const message = hopeless
-        ? `${what} can never fit on ${where}, whose capacity is ${amounts(runtime.capacity)}${tally}`
+        ? `${what} can never fit on ${where}, whose capacity is ${formatAmounts(runtime.capacity)}${tally}`
         : `${what} does not fit on ${where}${tally}`;
       return { ...waiting(reason, message, topics), hopeless, byLabels, holdable: refusals.holdable };
     }
@@ -148,12 +148,4 @@ function summarize(pods: number, { counts }: Refusals, inWorkspace: boolean): Su
 
 function exceeds(requests: Amounts, capacity: Amounts): boolean {
   return Object.entries(requests).some(([name, amount]) => amount > (capacity[name] ?? 0));
-}
-
-/** `gpu 1, runs 2` */
-export function amounts(list: Amounts): string {
-  return Object.entries(list)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, amount]) => `${name} ${amount}`)
-    .join(", ");
 }

@@ -2,7 +2,7 @@ import { agentVersionOf } from "#api/agent-version.ts";
 import { annotations, group, labels } from "#api/labels.ts";
 import { isReservedVolume, podContainers, podVolumes } from "#api/pod-layout.ts";
 import { identityOfPod, offeredIdentityKeys } from "#api/program-identity.ts";
-import { type Amounts, wholeNumbers } from "#api/quantity.ts";
+import { type Amounts, amountsOf } from "#api/quantity.ts";
 import { referenceKey } from "#api/references.ts";
 import { capacityOf } from "#api/runtimes.ts";
 import { describeStore } from "#api/store-location.ts";
@@ -53,14 +53,17 @@ export const podKey = (namespace: string | undefined, uid: string): string => `$
 /** A Pod whose capacity annotation cannot be parsed has no capacity, so that no Run is assigned to it. */
 const nothing: Amounts = {};
 
-/** The logical capacity that a Pod declares. Defaults to `runs: 2`. */
+/**
+ * The logical capacity that a Pod declares. Defaults to `runs: 2`. Nothing is derived from the containers of an older Pod, because
+ * its agent enforces the declared amounts and would hand the Run back.
+ */
 export function capacityOfPod(pod: Pod): Amounts {
   const text = pod.metadata.annotations?.[annotations.capacity];
   if (text === undefined) return capacityOf({}) ?? nothing;
   try {
     const value: unknown = parseJson(text);
     if (typeof value !== "object" || value === null || Array.isArray(value)) return nothing;
-    return wholeNumbers(value as Record<string, number | string>) ?? nothing;
+    return amountsOf(value as Record<string, number | string>) ?? nothing;
   } catch {
     return nothing;
   }

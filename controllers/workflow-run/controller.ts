@@ -272,6 +272,8 @@ export function createWorkflowRunController(
       ...(isRetried && { earlierWork: earlierWorkOf(run) }),
       relatives: () => family.relativesOf(run),
       runtimeOf: (name) => informers.runtimes.get(`${run.metadata.namespace}/${name}`),
+      earlierRequests: (workspace) =>
+        informers.runs.byIndex("requestsIn", `${uid}/${workspace}`)[0]?.spec.resources?.requests,
       isPodDraining(name) {
         const pod = informers.pods.get(`${run.metadata.namespace}/${name}`);
         return pod !== undefined && isDraining(pod);

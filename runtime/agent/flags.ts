@@ -2,7 +2,7 @@ import { installationFlag } from "#agent-link/flags.ts";
 import type { Installation } from "#agent-link/port.ts";
 import type { RuntimeIdentity } from "#api/kinds/program-identity.ts";
 import { parseIdentityFlag } from "#api/program-identity.ts";
-import { type Amounts, wholeNumbers } from "#api/quantity.ts";
+import { type Amounts, amountsOf } from "#api/quantity.ts";
 import { defaultDrainMs } from "#api/runtimes.ts";
 import { choiceFlag, parseStrings, portFlag, UsageError } from "#process/flags.ts";
 import { type StoreFlags, storeFlagNames } from "#stores/drivers.ts";
@@ -145,7 +145,7 @@ function bytes(name: string, text: string): number {
 function capacity(text: string): Amounts {
   try {
     const value: unknown = JSON.parse(text);
-    const amounts = isObject(value) ? wholeNumbers(value as Record<string, number | string>) : undefined;
+    const amounts = isObject(value) ? amountsOf(value as Record<string, number | string>) : undefined;
     if (amounts !== undefined) return amounts;
   } catch {
     // said below

@@ -21,7 +21,7 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
   "only affects how one script is executed": [
     "Workflow.defaults",
     "job.defaults",
-    "job.resources",
+    "job.resources.limits",
     "job.identity",
     "job.container",
     "job.services",

@@ -7,6 +7,7 @@ import { type FieldError, under } from "../field-error.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { BatchWork } from "../plan.ts";
 import { compileSingleArtifact } from "../references.ts";
+import { compileResources, requestTemplates } from "../resources.ts";
 import { runtimeName } from "../runtime-name.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import type { JobCompileContext, JobKind } from "./kind.ts";
@@ -26,7 +27,8 @@ export const batchJob: JobKind<BatchWork> = {
   inheritsEnv: true,
   outputs: batchOutputs,
   compile,
-  templates: ({ runsOn, items }) => [runsOn, items].filter((each) => each !== undefined),
+  templates: ({ runsOn, items, resources }) =>
+    [runsOn, items, ...requestTemplates(resources)].filter((each) => each !== undefined),
 };
 
 function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileContext): Work<CompiledWork<BatchWork>> {
@@ -34,13 +36,14 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
   const { run, items: list, itemsFrom: from, artifacts, ...rest }: JobBatch = job.batch ?? { run: "" };
   const settings = {
     ...rest,
-    ...(job.resources && { resources: job.resources }),
     ...(artifacts && { keepFiles: true, combine: true }),
   };
   const at = under(path, "runs-on");
   const runsOn = compileTemplate(job["runs-on"] ?? "", scopes.head, at);
   const items = list === undefined ? undefined : compileTemplate(list, scopes.head, under(path, "batch", "items"));
+  const { resources, errors: resourceErrors } = compileResources(job.resources, scopes.head, path);
   const errors: FieldError[] = [
+    ...resourceErrors,
     ...runsOn.errors,
     ...(items?.errors ?? []),
     ...checkDuration(under(path, "batch", "itemTimeout"), settings.itemTimeout),
@@ -72,6 +75,7 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
       run,
       pipefail,
       settings,
+      ...(resources && { resources }),
       ...(items && { items: items.template }),
       ...(itemsFrom && { itemsFrom }),
     },

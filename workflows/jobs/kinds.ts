@@ -1,4 +1,3 @@
-import { checkLimits } from "#api/validation/amounts.ts";
 import { invalid, required } from "#api/validation/rule.ts";
 import type { Work } from "#util/work.ts";
 import { rejectedFieldErrors, under } from "../field-error.ts";
@@ -42,9 +41,8 @@ export function* compileJobWork(spec: PlainJob, context: JobCompileContext): Wor
     return { work: nothing, errors: [invalid(path, `job "${id}" has both ${field} and ${more[0]}`, advice)] };
   const kind: JobKind<JobWork> = byField[field];
   const { work, errors } = yield* kind.compile(spec, context);
-  const ofLimits = checkLimits(under(path, "resources", "limits"), spec.resources?.limits);
   return {
     work,
-    errors: [...rejectedFieldErrors(spec, kind.rejectedFields, `a job with ${field}`, path), ...ofLimits, ...errors],
+    errors: [...rejectedFieldErrors(spec, kind.rejectedFields, `a job with ${field}`, path), ...errors],
   };
 }

@@ -2,10 +2,11 @@ import { invalid, required } from "#api/validation/rule.ts";
 import type { Work } from "#util/work.ts";
 import { compileSteps } from "../compile-steps.ts";
 import { compileTemplate } from "../expressions/compile.ts";
-import { type FieldError, under } from "../field-error.ts";
+import { under } from "../field-error.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { StepPlan, StepsWork } from "../plan.ts";
 import { checkArtifacts } from "../references.ts";
+import { compileResources, requestTemplates } from "../resources.ts";
 import { runtimeFor, runtimeName } from "../runtime-name.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import type { JobCompileContext, JobKind } from "./kind.ts";
@@ -15,13 +16,17 @@ export const stepsJob: JobKind<StepsWork> = {
   rejectedFields: { with: "Use env to set variables. The with field only passes inputs to a called Workflow." },
   inheritsEnv: true,
   compile,
-  templates: ({ runsOn, host }) => (host ? [runsOn, host.runsOn, host.image] : [runsOn]),
+  templates: ({ runsOn, host, resources }) => [
+    runsOn,
+    ...(host ? [host.runsOn, host.image] : []),
+    ...requestTemplates(resources),
+  ],
 };
 
 function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileContext): Work<CompiledWork<StepsWork>> {
   const { where, uses } = workflow;
   const specs = job.steps ?? [];
-  const errors: FieldError[] = [];
+  const { resources, errors } = compileResources(job.resources, scopes.head, path);
   const isImage = job.container !== undefined;
   const at = under(path, isImage ? "container" : "runs-on");
   const name = job["runs-on"] && runtimeFor(job["runs-on"], isImage);
@@ -44,7 +49,7 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
     errors.push(...wrong);
     return { ...step, artifacts: references };
   });
-  const { resources, isolation, identity } = job;
+  const { isolation, identity } = job;
   const host = job.host === undefined ? undefined : compileTemplate(job.host, scopes.head, under(path, "runs-on"));
   const image = compileTemplate(job["runs-on"] ?? "", scopes.head, at).template;
   return {

@@ -14,7 +14,7 @@ spec:
   {{- if not (or (kindIs "invalid" $runtime.replicas) (hasKey ($runtime.autoscaling | default dict) "minReplicas")) }}
   replicas: {{ $runtime.replicas }}
   {{- end }}
-  {{- range $field := list "autoscaling" "isolatedPods" "rollout" "disruptionBudget" "agent" "defaultLimits" "identity" }}
+  {{- range $field := list "autoscaling" "isolatedPods" "rollout" "disruptionBudget" "agent" "defaultJobRequests" "defaultLimits" "identity" }}
   {{- with get $runtime $field }}
   {{ $field }}:
     {{- toYaml . | nindent 4 }}
@@ -29,7 +29,7 @@ spec:
   server:
     interpreter: {{ $runtime.interpreter | default "bash" }}
   capacity:
-    resources: { runs: {{ $runtime.runs | default 2 }} }
+    resources: { runs: {{ $runtime.runs | default 2 }}{{ range $resource, $amount := $runtime.capacity }}, {{ quote $resource }}: {{ toJson $amount }}{{ end }} }
   {{- with $runtime.workspace }}
   workspace:
     {{- toYaml . | nindent 4 }}

@@ -5,6 +5,7 @@ import { listOfText } from "#api/item-text.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Items } from "#api/kinds/chunk.ts";
 import { batches } from "#api/resources.ts";
+import { whyNeverFits } from "#api/runtimes.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import type { ChildProgress } from "#machines/job-workflow/machine.ts";
 import { resolveReference } from "#workflows/artifacts.ts";
@@ -19,6 +20,7 @@ import { compileScript } from "#workflows/script/compile-script.ts";
 import { languageOf, runtimeLanguage } from "#workflows/script/language.ts";
 import type { BuiltChild, ChildKind, ChildResult, NotBuilt } from "./child-kind.ts";
 import { envOf, type JobContext, jobValuesOf } from "./context.ts";
+import { batchResources } from "./resources.ts";
 
 export const batchChild: ChildKind<Batch> = {
   resource: batches,
@@ -31,9 +33,11 @@ export const batchChild: ChildKind<Batch> = {
 };
 
 /** The Batch's own message can name a Pod, which the status of a workflow must not expose. */
-function waitOfBatch({ metadata, spec, status }: Batch): ChildProgress["wait"] {
+function waitOfBatch({ metadata, spec, status }: Batch, context: JobContext): ChildProgress["wait"] {
   const reason = status?.phase === "Running" ? status.reason : undefined;
   if (reason === undefined || reason === "BackingOff") return undefined;
+  const impossible = whyNeverFits(spec, context.runtimeOf(spec.runtime));
+  if (impossible !== undefined) return { reason: "InsufficientCapacity", message: impossible };
   return { reason, message: `Batch ${metadata.name} is waiting for Runtime ${spec.runtime} (${reason})` };
 }
 
@@ -63,6 +67,8 @@ function buildBatch(
   const values = jobValuesOf(context);
   const runtime = runtimeName(work.runsOn, values);
   if (!runtime.ok) return { ok: false, message: `runs-on: ${runtime.message}` };
+  const sized = batchResources(context, work, runtime.value);
+  if (!sized.ok) return sized;
   const list = itemsOf(context, work);
   if (!list.ok) return list;
   const { items } = list;
@@ -83,6 +89,7 @@ function buildBatch(
     metadata: { ...childMeta(batchName, "workflow-job", belonging), annotations: shareAnnotations(owner) },
     spec: {
       ...work.settings,
+      ...(sized.resources && { resources: sized.resources }),
       runtime: runtime.value,
       source: { inline: compiled.script.source },
       ...(items && { items }),

@@ -38,7 +38,7 @@ export interface ChildKind<T extends Child = Child> {
   /** Returns the name of an earlier child that the job can continue, instead of creating a new one. */
   earlierChild?(context: JobContext): string | undefined;
   /** Returns why the child cannot make progress. A child WorkflowRun reports that in its own `status.waiting`. */
-  wait?(child: T): ChildProgress["wait"];
+  wait?(child: T, context: JobContext): ChildProgress["wait"];
   /** Returns the causes of a child's failure, for a `retry` that selects reasons or exit codes. */
   failures?(child: T, observed: ObservedState): FailureCause[];
   /** Returns the child's result, or undefined if the child has not finished. */

@@ -45,8 +45,10 @@ async function start(rejection = "") {
       createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 3600, hasContainers: true }),
     ];
   });
-  const template = { spec: { containers: [{ name: "runtime", image: "bash" }] } };
-  const isolatedPods = { max: 1, defaultForJobs: true, allowedImages: ["redis", "rejected"] };
+  const container = { name: "runtime", image: "bash", resources: { limits: { memory: "2Gi" } } };
+  const template = { spec: { containers: [container] } };
+  const maxResources = { cpu: 4, memory: "8Gi", "example.com/gpu": 1 };
+  const isolatedPods = { max: 1, defaultForJobs: true, allowedImages: ["redis", "rejected"], maxResources };
   await plane.create(runtimes, { metadata: { name: "ci", namespace }, spec: { template, replicas: 0, isolatedPods } });
   const read = async () => (await plane.find(workflowRuns, "w"))?.status;
   return {
@@ -80,6 +82,8 @@ async function start(rejection = "") {
 test.each<[string, Partial<JobSpec>, string]>([
   ["its container is not allowed", { container: "debian" }, "does not allow the image debian"],
   ["a service is not allowed", { services: { db: { image: "mysql" } } }, "does not allow the image mysql"],
+  ["it is too large", { resources: { requests: { memory: "8.1Gi" } } }, "Runtime ci allows at most 8Gi"],
+  ["a device has no ceiling", { resources: { requests: { "example.com/fpga": 1 } } }, "Runtime ci allows none"],
   ["a policy rejects the ReplicaSet", { container: "rejected" }, "unsigned images are denied"],
 ])("a job fails with PodStartFailed, and leaves no Pod or workspace, if %s", async (_, job, message) => {
   const { plane, submit, endedJob, reservations } = await start("unsigned images are denied");
@@ -177,4 +181,27 @@ test.each([
   const { submit, endedJob } = await start();
   await submit({ services: { a: { image: "redis", ports: first }, b: { image: "redis", ports: second } } });
   expect(await endedJob()).toMatchObject({ reason: "ExpressionFailed", message: expect.stringContaining(message) });
+});
+
+test("a job's requests size its own container, but not its services or its Runs", async () => {
+  const { plane, submit } = await start();
+  const requests = { cpu: 0.5, memory: "8Gi", "example.com/gpu": "${{ run.attempt }}" };
+  await submit({ resources: { requests }, services: { db: { image: "redis", ports: [6379] } } });
+  await plane.elapse(1000);
+  const set = (await plane.client.of(replicaSets).list({ namespace })).items.find(reservationOf);
+  const [own, service] = set?.spec.template.spec.containers ?? [];
+  const limits = { memory: "8Gi", "example.com/gpu": "1" };
+  expect(own?.resources).toEqual({ requests: { ...limits, cpu: "0.5" }, limits });
+  expect(service?.resources?.limits).toEqual({ memory: "2Gi" });
+  const { items } = await plane.client.of(runs).list({ namespace });
+  expect(items.map(({ spec }) => spec.resources)).toEqual([undefined]);
+});
+
+test("without a ceiling, a job can request only what the template provides", async () => {
+  const { plane, submit, endedJob } = await start();
+  await plane.client.of(runtimes).patch({ name: "ci", namespace }, { spec: { isolatedPods: { maxResources: null } } });
+  await submit({ resources: { requests: { memory: "3Gi" } } });
+  expect((await endedJob())?.message).toContain(
+    "allows at most 2Gi; change the request, or spec.isolatedPods.maxResources",
+  );
 });

@@ -1,21 +1,26 @@
-/** Decides whether a job gets a dedicated Pod, and which containers that Pod has. */
+/** Decides whether a job gets a dedicated Pod, and which containers and size that Pod has. */
 
 import type { WorkspacePod } from "#api/kinds/persistent-workspace.ts";
 import { podPorts } from "#api/pod-layout.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { chainOf } from "#workflows/plan.ts";
+import { evaluateRequests } from "#workflows/resources.ts";
 import { stepContext } from "../step/context.ts";
 import type { JobService } from "../step/runner.ts";
 import { stepRunners } from "../step/runners.ts";
 import { jobScope } from "../step/scope.ts";
-import type { JobContext } from "./context.ts";
+import { type JobContext, jobValuesOf } from "./context.ts";
 import { containerOf, isIsolatedOn } from "./workspace.ts";
 
 export type JobPod =
   /** `pod` is undefined for a job on a shared Pod. */
   { readonly ok: true; readonly pod?: WorkspacePod } | { readonly ok: false; readonly message: string };
 
-/** On a local cluster, an isolated job starts its services in the same way as any other job. */
+/** On a local cluster, an isolated job starts its services in the same way as any other job, and its Pod has no size. */
 export function podOf(context: JobContext, runtime: string): JobPod {
+  const evaluated = evaluateRequests(chainOf(context.job)?.resources, () => jobValuesOf(context));
+  if (!evaluated.ok) return evaluated;
+  const { requests } = evaluated;
   if (!isIsolatedOn(context, runtime)) return { ok: true };
   if (!context.hasContainers) return { ok: true, pod: {} };
   const image = containerOf(context)?.image;
@@ -26,7 +31,14 @@ export function podOf(context: JobContext, runtime: string): JobPod {
     );
     checkServices(services);
     const declared = services.map(({ container }) => container);
-    return { ok: true, pod: { ...(image && { image }), ...(declared.length > 0 && { services: declared }) } };
+    return {
+      ok: true,
+      pod: {
+        ...(image && { image }),
+        ...(declared.length > 0 && { services: declared }),
+        ...(Object.keys(requests).length > 0 && { requests }),
+      },
+    };
   } catch (error) {
     return { ok: false, message: errorMessage(error) };
   }

@@ -4,6 +4,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { Quantities } from "#api/quantity.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
 import type { InputValue } from "#workflows/inputs.ts";
@@ -85,6 +86,8 @@ export interface ObservedState {
   /** Present if the run may begin another attempt in this reconcile. */
   readonly earlierWork?: EarlierWork;
   runtimeOf(name: string): Runtime | undefined;
+  /** Returns the requests of a step that has used this workspace. */
+  earlierRequests?(workspace: string): Quantities | undefined;
   /** Whether the Pod accepts no new work, because it is going to be removed. */
   isPodDraining?(name: string): boolean;
   /** Whether the cluster can run container images, which a local cluster cannot. */

@@ -3,6 +3,7 @@ import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflo
 import { chainOf } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { jobValuesOf } from "../job/context.ts";
+import { stepResources } from "../job/resources.ts";
 import { containerOf, runtimeNameOf, workspaceNameOf } from "../job/workspace.ts";
 import type { StepContext } from "./context.ts";
 import { stepRunners } from "./runners.ts";
@@ -26,10 +27,12 @@ export function buildRun(context: StepContext): ChildRunResult {
   const parent = context.action?.step;
   const runtime = runtimeNameOf(context);
   if (!runtime.ok) return { ok: false, reason: "ExpressionFailed", message: `runs-on: ${runtime.message}` };
+  const sized = stepResources(context, runtime.value);
+  if (!sized.ok) return { ...sized, reason: "ExpressionFailed" };
   const child = {
     ...identityOf(context, stepStatus.collision),
     runtime: runtime.value,
-    resources: chainOf(job)?.resources,
+    resources: sized.resources,
     identity: chainOf(job)?.identity,
     sequence: (parent?.index ?? 0) + step.index,
     workspace: workspaceNameOf(run, job.id, jobStatus),

@@ -1,4 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
+import { whyNeverFits } from "#api/runtimes.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { StepEvent, stepMachine } from "#machines/step/machine.ts";
 import { cannotStartReasons, hasNamesLeft, type StepFields } from "#machines/step/status.ts";
@@ -128,11 +129,13 @@ function observeProgress(context: StepContext, run: Run) {
   const message = runMessage(context, run);
   const waits = phase === "Pending" && reason !== undefined;
   if (!waits && !context.hasPassed(since + recordChildAfterMs)) return undefined;
+  const impossible = waits ? whyNeverFits(run.spec, context.runtimeOf(run.spec.runtime)) : undefined;
   return {
     startTime: startTime ?? run.metadata.creationTimestamp ?? timestamp(since),
     ...(attempt !== undefined && attempt > 1 && { attempt }),
     ...(waits ? { reason, ...(message === undefined ? {} : { message }) } : {}),
     // The scheduler only sees a workspace that is lost or missing.
     ...(waits && isMoving(context) && { reason: "WorkspaceInTransfer", message: moving }),
+    ...(impossible !== undefined && { reason: "InsufficientCapacity", message: impossible }),
   };
 }

@@ -88,10 +88,17 @@ function generateJob(
     ...(dice.chance(0.12) && generateTolerance(dice, scope)),
     // A caller that shared a group with the jobs that it calls would wait for itself.
     ...(wants("concurrency", owner.grouping) && generateConcurrency(context, isCall ? `calls${owner.depth}` : "jobs")),
+    ...(!isCall && dice.chance(0.08) && generateRequests(dice, scope)),
     ...job.spec,
   };
   const downloads = isMatrix ? job.downloads?.flatMap((download) => [download, gathering(download)]) : undefined;
   return { ...job, spec, ...(downloads && { downloads }) };
+}
+
+/** The amounts fit on any Runtime, because the interpreter does not model waiting for capacity. A computed amount can be invalid. */
+function generateRequests(dice: Dice, scope: Scope): Pick<JobSpec, "resources"> {
+  const runs = dice.pick([1, embed(`(${dice.pick(scope.tests)}) && '1' || 'many'`)]);
+  return { resources: { requests: { runs, memory: "0Gi" } } };
 }
 
 const gathering = (download: Download): Download => ({

@@ -649,7 +649,7 @@ spec:
                   type: object
                   properties:
                     requests:
-                      description: "Amount of each resource in the Runtime's `spec.capacity` that the Run uses, in whole numbers. Defaults to `runs: 1`."
+                      description: "Amount of each resource in the Runtime's `spec.capacity` that the Run uses, such as `memory: 2.5Gi`. Resources other than `memory` and `cpu` are whole numbers. Defaults to `runs: 1`."
                       type: object
                       maxProperties: 16
                       additionalProperties:

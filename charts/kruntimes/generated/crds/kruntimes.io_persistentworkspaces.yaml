@@ -118,6 +118,15 @@ spec:
                       type: string
                       pattern: ^[A-Za-z0-9][-\w.:/@]*$
                       maxLength: 512
+                    requests:
+                      description: Resources of the container in which Runs execute, up to the Runtime's `isolatedPods.maxResources`. A resource that is not listed there must fit into the Runtime's capacity. The Runs of the workspace do not need to request them again.
+                      type: object
+                      maxProperties: 8
+                      additionalProperties:
+                        x-kubernetes-int-or-string: true
+                        anyOf:
+                          - type: integer
+                          - type: string
                     services:
                       description: Containers that run next to the Runs.
                       type: array

@@ -235,6 +235,15 @@ spec:
                         type: string
                         pattern: ^([A-Za-z0-9][-\w.:/@]*\*?|\*)$
                         maxLength: 512
+                    maxResources:
+                      description: Largest amounts of `cpu`, `memory` and devices, such as `nvidia.com/gpu`, that an isolated job can request for its Pod. A job cannot change a resource that is not listed.
+                      type: object
+                      maxProperties: 8
+                      additionalProperties:
+                        x-kubernetes-int-or-string: true
+                        anyOf:
+                          - type: integer
+                          - type: string
                     allowSudo:
                       description: If true, programs in isolated Pods can become root with `sudo`, a job's `container` runs as root, and services run as the user of their image. The Pods then satisfy the `baseline` Pod Security Standard, but not `restricted`. The template cannot mount a writable volume that Pods share.
                       type: boolean
@@ -246,7 +255,7 @@ spec:
                   type: object
                   properties:
                     resources:
-                      description: "Named resources that each Pod offers to Runs, such as `runs` or a number of licenses. Defaults to `runs: 2`."
+                      description: Named resources that each Pod offers to Runs, such as `runs` or a number of licenses. `runs` defaults to 2, and `memory` to the memory limit of the `runtime` container.
                       type: object
                       maxProperties: 16
                       additionalProperties:
@@ -261,6 +270,15 @@ spec:
                     - Disabled
                     - BestEffort
                     - Required
+                defaultJobRequests:
+                  description: "Requests of each workflow job on a shared Pod, such as `memory: 1Gi`. A job's `resources.requests` override them by name. A change does not affect jobs that have started."
+                  type: object
+                  maxProperties: 8
+                  additionalProperties:
+                    x-kubernetes-int-or-string: true
+                    anyOf:
+                      - type: integer
+                      - type: string
                 defaultLimits:
                   description: Limits for each Run that does not set its own. A change replaces the Pods.
                   type: object

@@ -207,11 +207,15 @@ spec:
                             description: If true, the other instances are cancelled when one fails. Defaults to true.
                             type: boolean
                       resources:
-                        description: Resources that the job can use.
+                        description: Resources that the job reserves, and limits on what it can use.
                         type: object
-                        required:
-                          - limits
                         properties:
+                          requests:
+                            description: "Resources that the job needs, such as `memory: 2.5Gi`. The job waits until a shared Pod has them free. In an isolated job, they size the Pod, up to the Runtime's `isolatedPods.maxResources`. Values can contain expressions."
+                            type: object
+                            maxProperties: 8
+                            additionalProperties:
+                              x-kubernetes-preserve-unknown-fields: true
                           limits:
                             description: Limits above which a step fails. They include the files and background processes of earlier steps.
                             type: object

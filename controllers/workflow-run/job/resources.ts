@@ -1,0 +1,56 @@
+/** Determines the requests and limits of a job's Runs. */
+
+import type { Limits } from "#api/kinds/limits.ts";
+import type { RunSpec } from "#api/kinds/run.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import { amountOf, type Quantities } from "#api/quantity.ts";
+import { isDedicated } from "#api/workspace-pod.ts";
+import { noStepEnded } from "#machines/work/derive.ts";
+import { type BatchWork, chainOf } from "#workflows/plan.ts";
+import { evaluateRequests } from "#workflows/resources.ts";
+import { type JobContext, jobValuesOf } from "./context.ts";
+import { isIsolatedOn, ownWorkspace, workspaceNameOf } from "./workspace.ts";
+
+type ResourcesResult =
+  | { readonly ok: true; readonly resources?: RunSpec["resources"] }
+  | { readonly ok: false; readonly message: string };
+
+/** The steps of an isolated job request nothing, because the job's requests have already sized its Pod. */
+export function stepResources(context: JobContext, runtimeName: string): ResourcesResult {
+  const plan = chainOf(context.job)?.resources;
+  const own = evaluateRequests(plan, () => jobValuesOf(context));
+  if (!own.ok) return own;
+  const runtime = context.runtimeOf(runtimeName);
+  const workspace = ownWorkspace(context);
+  const { savedFiles, steps = [] } = context.jobStatus;
+  if (workspace ? isDedicated(workspace) : savedFiles === undefined && isIsolatedOn(context, runtimeName))
+    return toResult({}, limitsFor(own.requests, plan?.limits, runtime));
+  // New defaults might never fit on the Pod that a job already has.
+  const wasPlaced = workspace?.status?.boundPod !== undefined || savedFiles !== undefined || !noStepEnded(steps);
+  const defaults = wasPlaced
+    ? context.earlierRequests?.(workspaceNameOf(context.run, context.job.id, context.jobStatus))
+    : runtime?.spec.defaultJobRequests;
+  const requests = { ...defaults, ...own.requests };
+  return toResult(requests, limitsFor(requests, plan?.limits, runtime));
+}
+
+export function batchResources(context: JobContext, { resources }: BatchWork, runtimeName: string): ResourcesResult {
+  const own = evaluateRequests(resources, () => jobValuesOf(context));
+  if (!own.ok) return own;
+  const runtime = context.runtimeOf(runtimeName);
+  const requests = { ...runtime?.spec.defaultJobRequests, ...own.requests };
+  return toResult(requests, limitsFor(requests, resources?.limits, runtime));
+}
+
+/** The Runtime's default limit must not fail a job for using the memory that it has requested. */
+function limitsFor(requests: Quantities, own: Limits | undefined, runtime: Runtime | undefined): Limits | undefined {
+  const defaultLimit = runtime?.spec.defaultLimits?.memory;
+  if (requests.memory === undefined || defaultLimit === undefined) return own;
+  const bytes = amountOf("memory", requests.memory) ?? 0;
+  return bytes > (amountOf("memory", defaultLimit) ?? 0) ? { memory: String(bytes), ...own } : own;
+}
+
+function toResult(requests: Quantities, limits: Limits | undefined): ResourcesResult {
+  const resources = { ...(Object.keys(requests).length > 0 && { requests }), ...(limits && { limits }) };
+  return { ok: true, ...(Object.keys(resources).length > 0 && { resources }) };
+}
