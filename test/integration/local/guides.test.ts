@@ -60,6 +60,7 @@ const examples: Record<string, readonly RegExp[]> = {
     /^✔ nightly {2}Succeeded/m,
   ],
   outputs: [/^announce\/say \| Released v1\.4\.2$/m, /tag = v1\.4\.2$/m],
+  "job-resources": [/Training with 512Mi$/m, /Training with 0\.7Gi$/m],
   "fan-out": [/^report\/say \| The sums are 20 and 25$/m, /^✔ fan-out-\w+ {2}Succeeded .* 3\/3 jobs$/m],
   release: [
     /^test\.2\/check \| size 2, fast, on stable$/m,
