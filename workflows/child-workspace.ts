@@ -4,6 +4,7 @@ import { apiVersion, workspaceFinalizer } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { jobWorkspaceName } from "#api/names.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
+import type { WorkspaceFacts } from "#machines/workflow-action/partial-jobs.ts";
 import { childMeta } from "./child-meta.ts";
 
 export interface ChildWorkspaceInput {
@@ -73,15 +74,8 @@ export const keptFiles = ({
 }: Pick<JobStatus, "attempt" | "collision" | "opened">): NonNullable<JobStatus["opened"]>["filesOf"] =>
   opened?.attempt === attempt && collision === 0 ? opened?.filesOf : undefined;
 
-/** Returns why the workspace of a finished job cannot run more commands, or undefined if it can. */
-export function whyNotReusable(workspace: PersistentWorkspace | undefined): string | undefined {
-  if (
-    workspace === undefined ||
-    workspace.metadata.deletionTimestamp !== undefined ||
-    workspace.status?.phase === "Released"
-  )
-    return "its workspace no longer exists";
-  if (workspace.spec.mode === "DedicatedPod") return "its workspace is deleted with its dedicated Pod";
-  if (workspace.status?.phase === "Lost") return "its Pod was lost, along with its files";
-  return workspace.status?.phase === "Bound" ? undefined : "its workspace is not bound to a Pod";
+/** Returns the facts that determine whether a workspace can be used again, or undefined if it is deleted. */
+export function workspaceFacts(workspace: PersistentWorkspace | undefined): WorkspaceFacts | undefined {
+  if (workspace === undefined || workspace.metadata.deletionTimestamp !== undefined) return undefined;
+  return { mode: workspace.spec.mode, phase: workspace.status?.phase };
 }

@@ -15,13 +15,7 @@ export function formatErrors(errors: readonly FieldError[], limit = 10): string 
   return shown.join("\n");
 }
 
-/** Formats names as `a, b and c`, or `none`. Long lists are truncated. */
-export function listOf(names: Iterable<string>, limit = 20): string {
-  const all = [...names];
-  if (all.length === 0) return "none";
-  if (all.length > limit) return `${all.slice(0, limit).join(", ")} and ${all.length - limit} more`;
-  return all.length === 1 ? `${all[0]}` : `${all.slice(0, -1).join(", ")} and ${all.at(-1)}`;
-}
+export { listOf } from "#util/list-of.ts";
 
 /**
  * Returns errors for the fields of a job or step that do not apply to its kind.

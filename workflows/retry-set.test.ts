@@ -2,10 +2,12 @@ import { expect, test } from "vitest";
 import { parse } from "yaml";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { findMissingArtifact } from "#machines/workflow-action/needed-artifacts.ts";
 import { compileWorkflow } from "./compile-workflow.ts";
 import { parseNodeFieldSelector } from "./node-field-selector.ts";
 import type { Templates } from "./plan.ts";
-import { missingArtifact, retrySet } from "./retry-set.ts";
+import { neededArtifacts } from "./retry-artifacts.ts";
+import { retrySet } from "./retry-set.ts";
 
 const inner: WorkflowSpec = { inputs: { text: {} }, jobs: { a: { "runs-on": "b", steps: [{ name: "s", run: "x" }] } } };
 const say: ActionSpec = { inputs: { text: {} }, steps: [{ name: "s", run: "echo ${{ inputs.text }}" }] };
@@ -176,7 +178,8 @@ test.each([
   };
   const chosen = retrySet(taking, jobs, { restartSuccessful: false, ...unchanged });
   if (!chosen.ok) throw new Error(chosen.message);
-  const missing = missingArtifact(taking, jobs, chosen.set, new Set(["one"]));
+  const needed = [...neededArtifacts(taking, jobs, chosen.set, new Set(["one"]))];
+  const missing = findMissingArtifact({ neededArtifacts: needed, now: 0 });
   if (want === undefined) expect(missing).toBeUndefined();
   else expect(missing).toMatch(want);
 });

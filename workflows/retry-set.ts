@@ -1,6 +1,5 @@
 /** Selects the jobs of a finished run that run again. */
 
-import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { failsRun } from "#machines/work/derive.ts";
@@ -8,8 +7,7 @@ import { jsonEqual } from "#util/json.ts";
 import { matrixUsesInputs, usesInputs, usesStrategy } from "./input-use.ts";
 import { instanceKey, instancesOf } from "./matrix.ts";
 import { matchesNode, type Node, type NodeFieldSelector } from "./node-field-selector.ts";
-import { artifactsUsedBy, hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
-import { isFromJob } from "./references.ts";
+import { hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
 import { isCleanupJob, isNoLongerExcluded, isNowExcluded } from "./retry-conditions.ts";
 import { stepKind } from "./steps/kinds.ts";
 import { headValues, memberOf } from "./values.ts";
@@ -38,8 +36,11 @@ export interface Placed {
 /** How a job runs again, either in full or as these matrix instances. Its other previous instances remain only in the history. */
 export type Rerun = "all" | readonly Placed[];
 
-export type RetrySet =
-  | { readonly ok: true; readonly set: ReadonlyMap<string, Rerun> }
+/** The jobs that run again, by ID and in graph order. */
+export type RetrySet = ReadonlyMap<string, Rerun>;
+
+type RetrySetResult =
+  | { readonly ok: true; readonly set: RetrySet }
   /** A matrix has no values with the new inputs. */
   | { readonly ok: false; readonly message: string };
 
@@ -49,7 +50,7 @@ export type RetrySet =
  * of them. A matrix instance is identified by its values. If only the matrix of a job uses a changed
  * input, the instances that remain in the matrix are kept.
  */
-export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): RetrySet {
+export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): RetrySetResult {
   const set = new Map<string, Rerun>();
   const wrong = new Map<string, string>();
   for (const [id, job] of plan.jobs) {
@@ -83,12 +84,12 @@ export function outdatedApprovals(plan: WorkflowPlan, jobs: Jobs, changed: Reado
     .filter((gate) => all.some((job) => guards(gate, job)));
 }
 
-function entryOf(set: ReadonlyMap<string, Rerun>, id: string): [string, Rerun][] {
+function entryOf(set: RetrySet, id: string): [string, Rerun][] {
   const rerun = set.get(id);
   return rerun === undefined ? [] : [[id, rerun]];
 }
 
-const dependsOnRerun = ({ needs }: JobPlan, set: ReadonlyMap<string, Rerun>) => needs.some((need) => set.has(need));
+const dependsOnRerun = ({ needs }: JobPlan, set: RetrySet) => needs.some((need) => set.has(need));
 
 /** Returns the ids of a matrix job's instances in its status. */
 export function instanceKeys(jobs: Jobs, id: string): string[] {
@@ -165,70 +166,7 @@ function isChosen(job: JobPlan, id: string, jobs: Jobs, choice: RetryChoice): bo
 }
 
 /** A job that a user has skipped counts as done. */
-const neverRan = (status: JobStatus | undefined): boolean => status?.phase === "Skipped" && !status.continued;
+export const neverRan = (status: JobStatus | undefined): boolean => status?.phase === "Skipped" && !status.continued;
 
-const hasWorkLeft = (status: JobStatus | undefined): boolean =>
+export const hasWorkLeft = (status: JobStatus | undefined): boolean =>
   status === undefined || !hasEnded(status.phase) || failsRun(status);
-
-/**
- * Finds an artifact that a rerun job needs from a kept job and that no longer exists. Returns undefined if none is missing. In a
- * partially rerun matrix, the kept instances must still have their artifacts.
- *
- * @param runUids UIDs of the WorkflowRun's Runs that still exist, or undefined if no artifact depends on its Run
- */
-export function missingArtifact(
-  plan: WorkflowPlan,
-  jobs: Jobs,
-  set: ReadonlyMap<string, Rerun>,
-  runUids: ReadonlySet<string> | undefined,
-): string | undefined {
-  for (const id of set.keys()) {
-    const job = plan.jobs.get(id);
-    if (job === undefined) continue;
-    const isOptional = mayStaySkipped(plan, job, jobs, set);
-    for (const [part, source] of artifactsUsedBy(job)) {
-      // Computed names and patterns are resolved when the job is ready.
-      if (!isFromJob(source) || source.isPattern || source.name.expressions.length > 0) continue;
-      const [producer, name] = [source.job, source.name.text];
-      // The Runs of a called Workflow belong to another WorkflowRun. The calling job's status keeps the artifacts.
-      const holders = plan.jobs.get(producer)?.work.kind === "workflow" ? undefined : runUids;
-      const wanted = { name, isOptional: source.perInstance ?? isOptional };
-      const why = missingOf(jobs, set.get(producer), producer, wanted, holders);
-      if (why !== undefined) return `${part} of job "${id}" needs artifact "${name}" from job "${producer}", ${why}`;
-    }
-  }
-  return undefined;
-}
-
-/** Whether a condition, or a kept dependency that did not pass, can skip a skipped job again. */
-function mayStaySkipped(plan: WorkflowPlan, job: JobPlan, jobs: Jobs, set: ReadonlyMap<string, Rerun>): boolean {
-  if (!neverRan(memberOf(jobs, job.id))) return false;
-  return [job.id, ...job.ancestors].some((id) => {
-    const status = memberOf(jobs, id);
-    return set.has(id) ? plan.jobs.get(id)?.if !== undefined : neverRan(status) || hasWorkLeft(status);
-  });
-}
-
-function missingOf(
-  jobs: Jobs,
-  rerun: Rerun | undefined,
-  producer: string,
-  { name, isOptional }: { readonly name: string; readonly isOptional: boolean },
-  runUids: ReadonlySet<string> | undefined,
-): string | undefined {
-  if (rerun === "all") return undefined;
-  const kept = rerun?.flatMap(({ from, runs }) => (from === undefined || runs ? [] : [from]));
-  const refs = (kept ?? [producer, ...instanceKeys(jobs, producer)]).flatMap((key) => {
-    const ref = memberOf(memberOf(jobs, key)?.artifacts, name);
-    return ref === undefined ? [] : [ref];
-  });
-  if (memberOf(jobs, producer)?.reason === "SkippedByUser" && !isOptional) return "but a skipped job has no artifacts";
-  const canStillCome = rerun?.some(({ runs }) => runs) === true;
-  if (refs.length === 0)
-    return canStillCome || isOptional ? undefined : "which is not being retried and did not produce that artifact";
-  const isGone = (ref: ArtifactRef) => {
-    const [, uid = ""] = /runs\/([^/]+)\/artifacts\//.exec(JSON.stringify(ref.location)) ?? [];
-    return runUids?.has(uid) === false;
-  };
-  return refs.some(isGone) ? "but the Run that produced it has been deleted" : undefined;
-}

@@ -4,10 +4,11 @@ import { workflowSecrets } from "#api/labels.ts";
 import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { orNothing } from "#kube/or-nothing.ts";
+import { whyNotReusable } from "#machines/workflow-action/partial-jobs.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { formatDuration } from "#util/duration.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
-import { childWorkspaceName, whyNotReusable } from "#workflows/child-workspace.ts";
+import { childWorkspaceName, workspaceFacts } from "#workflows/child-workspace.ts";
 import { listOf } from "#workflows/field-error.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -37,7 +38,7 @@ export async function execInJob(
 
   const name = childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
   const found = await orNothing(client.of(persistentWorkspaces).get({ name, namespace }));
-  const why = whyNotReusable(found && isChildOf(found, owner) ? found : undefined);
+  const why = whyNotReusable(found && isChildOf(found, owner) ? workspaceFacts(found) : undefined);
   if (found === undefined || why !== undefined)
     throw unavailable(
       why,

@@ -9,7 +9,7 @@ import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import type { ControllerDeps } from "#controllers/informers.ts";
-import { calledRunOf } from "#controllers/workflow-run/actions/failed-calls.ts";
+import { calledRunOf } from "#controllers/workflow-run/actions/kept-calls.ts";
 import { writeStatus } from "#controllers/workflow-run/status/write.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import type { ResourceClient } from "#kube/resource.ts";

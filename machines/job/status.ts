@@ -109,10 +109,10 @@ export interface Reopening {
   /** Set if the job continues its child WorkflowRun, instead of creating a new one. */
   readonly call?: NonNullable<JobFields["opened"]>["call"];
   /** Set if the job continues from its failed step. */
-  readonly continuation?: Continuation | undefined;
+  readonly keptSteps?: KeptSteps | undefined;
 }
 
-export interface Continuation {
+export interface KeptSteps {
   readonly filesOf: { readonly attempt: number; readonly collision: number };
   /** The kept steps, followed by the steps that are waiting again. */
   readonly steps: StepStatus[];
@@ -121,7 +121,7 @@ export interface Continuation {
 /** Resets a finished job for a retried run, and keeps the history of its attempts. A job that never started adds no history. */
 export function reopen(
   fields: JobFields,
-  { endedAs, runAttempt, matrixAttempt, batch, call, continuation }: Reopening,
+  { endedAs, runAttempt, matrixAttempt, batch, call, keptSteps }: Reopening,
 ): JobFields {
   const { attempt, matrix, former, artifacts, moves } = fields;
   const opened = {
@@ -129,13 +129,13 @@ export function reopen(
     attempt: Math.max((attempt ?? 0) + 1, matrixAttempt ?? 0),
     ...(batch && { batch }),
     ...(call && { call }),
-    ...(continuation && { filesOf: continuation.filesOf }),
+    ...(keptSteps && { filesOf: keptSteps.filesOf }),
   };
   const history = attemptsOf(fields, endedAs);
   return {
     ...((attempt ?? matrixAttempt) !== undefined && { attempt: opened.attempt }),
     opened,
-    ...(continuation && { steps: continuation.steps, ...(artifacts && { artifacts }), ...(moves && { moves }) }),
+    ...(keptSteps && { steps: keptSteps.steps, ...(artifacts && { artifacts }), ...(moves && { moves }) }),
     ...(history.length > 0 && { attempts: history }),
     ...(former !== undefined && { former }),
     ...(matrix !== undefined && { matrix }),

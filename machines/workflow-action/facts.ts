@@ -2,6 +2,8 @@
 import type { Cause } from "#api/causes.ts";
 import { reopensRun, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { NeededArtifacts } from "./needed-artifacts.ts";
+import type { PartialJobs } from "./partial-jobs.ts";
 
 /** `name` and `phase` always describe the WorkflowRun. `now` is milliseconds since the epoch. */
 interface About {
@@ -71,7 +73,7 @@ export interface GateOutputs {
   readonly now: number;
 }
 
-interface RetryOptions extends About {
+interface RetrySelector extends About {
   readonly selector: string;
   readonly restartSuccessful: boolean;
 }
@@ -84,27 +86,12 @@ export interface LastAttempt extends About {
   readonly hasWorkflow: boolean;
 }
 
-export interface Retry extends RetryOptions, LastAttempt {}
+export interface RetryRequest extends RetrySelector, LastAttempt {}
 
-export interface Skip extends LastAttempt, Pick<Rerun, "selector" | "missingArtifact"> {
-  /** The failed or cancelled jobs that the selector matches. */
-  readonly jobIds: readonly string[];
-  /** A selected job that depends on another selected job. */
-  readonly dependent?: string | undefined;
-  /** A gate in or before a selected job, at any depth, that was not approved or that has outputs. */
-  readonly gate?: string | undefined;
-  /** Describes the error in the supplied outputs. */
-  readonly invalidOutputs?: string | undefined;
-}
-
-export interface Rerun extends RetryOptions {
+export interface Retry extends RetrySelector, NeededArtifacts, PartialJobs {
   readonly jobIds: readonly string[];
   readonly changedInputs: readonly string[];
   readonly outputsUseChangedInputs: boolean;
-  /** Describes an artifact that one of the jobs needs and cannot get. */
-  readonly missingArtifact?: string | undefined;
-  /** With `fromFailedStep`, describes a job that would have to repeat finished steps. */
-  readonly cannotContinue?: string | undefined;
   readonly addedBytes: number;
   readonly freeBytes: number;
 }
@@ -193,13 +180,13 @@ function hint({ heldBy, waitingBelow: below, phase }: Resume): string {
   return `; its nested WorkflowRuns ${below.slice(0, maxNames).join(", ")}${more} are waiting, so resume those instead`;
 }
 
-export const nested = ({ name, parent }: Retry): string =>
+export const nested = ({ name, parent }: RetryRequest): string =>
   `WorkflowRun ${name} was started by a job of WorkflowRun ${parent}; retry the parent instead`;
 
 export const notEnded = ({ name }: LastAttempt): string =>
   `WorkflowRun ${name} has not ended; wait for it to finish, or stop it first`;
 
-export const succeeded = ({ name }: Retry): string =>
+export const succeeded = ({ name }: RetryRequest): string =>
   `WorkflowRun ${name} has succeeded; to rerun jobs, set restartSuccessful and nodeFieldSelector`;
 
 export const noGraph = ({ name, hasJobs }: LastAttempt): string =>
@@ -211,7 +198,7 @@ export const noGraph = ({ name, hasJobs }: LastAttempt): string =>
 const nestedAdvice = (selector: string): string =>
   selector.includes("/") ? "; for a job of a called Workflow, select the calling job" : "";
 
-export function noJob({ name, selector, restartSuccessful }: Rerun): string {
+export function noJob({ name, selector, restartSuccessful }: Retry): string {
   if (selector === "") {
     const advice = "to rerun some of them, set restartSuccessful and nodeFieldSelector";
     return `every job of WorkflowRun ${name} succeeded or does not need to run; ${advice}`;
@@ -222,25 +209,13 @@ export function noJob({ name, selector, restartSuccessful }: Rerun): string {
   return `the selector ${selector} matches no job of WorkflowRun ${name} that failed, was cancelled or never ran${advice}`;
 }
 
-export const noArtifact = ({ missingArtifact }: Rerun | Skip): string | undefined => missingArtifact;
-
-export const tooLarge = ({ name }: Rerun): string =>
+export const tooLarge = ({ name }: Retry): string =>
   `these inputs would make the status of WorkflowRun ${name} too large; pass long values as artifacts, or use fewer matrix instances`;
 
-export const notContinued = ({ cannotContinue }: Rerun): string | undefined => cannotContinue;
-
-export const nestedSkip = ({ name, parent }: Skip): string =>
+export const nestedSkip = ({ name, parent }: LastAttempt): string =>
   `WorkflowRun ${name} was started by a job of WorkflowRun ${parent}; skip the calling job in the top-level run instead`;
 
-export const noFailedJob = ({ name, selector }: Skip): string =>
+export const noFailedJob = ({ name, selector }: Omit<RetrySelector, "restartSuccessful">): string =>
   selector.trim() === ""
     ? "no job is selected; set spec.skip.nodeFieldSelector"
     : `the selector ${selector} matches no job of WorkflowRun ${name} that failed or was stopped${nestedAdvice(selector)}`;
-
-export const dependentSkip = ({ dependent }: Skip): string =>
-  `job ${dependent} depends on another selected job, so it must run again; skip only the earlier job`;
-
-export const gateInTheWay = ({ gate }: Skip): string =>
-  `a Skip cannot pass gate ${gate}, because the gate was not approved or has outputs`;
-
-export const badOutputs = ({ invalidOutputs }: Skip): string | undefined => invalidOutputs;

@@ -10,6 +10,9 @@ import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
 import * as facts from "./facts.ts";
+import { findMissingArtifact, type NeededArtifacts } from "./needed-artifacts.ts";
+import * as partial from "./partial-jobs.ts";
+import * as skip from "./skip-rules.ts";
 
 /** The reasons why a WorkflowAction is rejected. */
 export const actionFailureReasons = [
@@ -44,7 +47,7 @@ export type WorkflowActionEvent =
   /** The requested action, and the phase of the run. */
   | ({ type: "REQUEST_SEEN" } & facts.Request)
   /** The options of a Retry, and what remains of the run's last attempt. */
-  | ({ type: "RETRY_REQUESTED" } & facts.Retry)
+  | ({ type: "RETRY_REQUESTED" } & facts.RetryRequest)
   /** The nodeFieldSelector cannot be parsed. */
   | { type: "SELECTOR_INVALID"; message: string; now: number }
   /** The gates that a Stop selects. */
@@ -58,9 +61,9 @@ export type WorkflowActionEvent =
   /** The Workflow cannot use the inputs of a Retry. */
   | { type: "INPUTS_INVALID"; message: string; now: number }
   /** The jobs that a Retry would run again. */
-  | ({ type: "RETRY_PLANNED" } & facts.Rerun)
-  /** The jobs that a Skip selects, and what prevents skipping them. */
-  | ({ type: "SKIP_PLANNED" } & facts.Skip)
+  | ({ type: "RETRY_PLANNED" } & facts.Retry)
+  /** The jobs that a Skip selects, with their gates and outputs. */
+  | ({ type: "SKIP_PLANNED" } & skip.Skip)
   /** The archived run exists in the cluster again, with this UID. */
   | { type: "RUN_RECREATED"; name: string; uid: string; now: number }
   /** The API server rejected the archived run or one of its children. */
@@ -146,7 +149,7 @@ export const workflowActionMachine = setup({
     /** The run has neither succeeded nor failed. */
     runHasNotEnded: (_, { phase }: facts.LastAttempt) => !hasEnded(phase),
     /** The run succeeded, and the Retry does not set both restartSuccessful and a selector. */
-    succeededAndNoRestart: (_, { phase, restartSuccessful, selector }: facts.Retry) =>
+    succeededAndNoRestart: (_, { phase, restartSuccessful, selector }: facts.RetryRequest) =>
       phase === "Succeeded" && !(restartSuccessful && selector !== ""),
     /** The run never started, or the saved copy of its Workflow was deleted. */
     runHasNoJobGraph: (_, { hasJobs, hasWorkflow }: facts.LastAttempt) => !hasJobs || !hasWorkflow,
@@ -160,22 +163,30 @@ export const workflowActionMachine = setup({
     /** An output is missing, undeclared, not one of its options, or too large for the run's status. */
     anOutputIsInvalid: (_, outputs: facts.GateOutputs) => facts.outputsProblem(outputs) !== undefined,
     /** No job would run, and no output of the run uses a changed input. */
-    nothingWouldRerun: (_, { jobIds, changedInputs, outputsUseChangedInputs }: facts.Rerun) =>
+    nothingWouldRerun: (_, { jobIds, changedInputs, outputsUseChangedInputs }: facts.Retry) =>
       jobIds.length === 0 && !(changedInputs.length > 0 && outputsUseChangedInputs),
     /** A job that would run needs an artifact that no longer exists, or was never produced. */
-    anArtifactIsMissing: (_, { missingArtifact }: facts.Rerun | facts.Skip) => missingArtifact !== undefined,
-    /** The Retry sets `fromFailedStep`, but a job has lost its files, has cleaned up, or has outdated results. */
-    aJobCannotContinue: (_, { cannotContinue }: facts.Rerun) => cannotContinue !== undefined,
+    anArtifactIsMissing: (_, needed: NeededArtifacts) => findMissingArtifact(needed) !== undefined,
+    /** With `fromFailedStep`, an input changes, or a job passes the attempt number to its Workflow. */
+    aValueWouldChange: (_, retry: facts.Retry) => partial.findChangedValue(retry) !== undefined,
+    /** With `fromFailedStep`, a dependency or the whole matrix of a job runs again. */
+    keptWorkIsOutdated: (_, retry: facts.Retry) => partial.findOutdatedWork(retry) !== undefined,
+    /** With `fromFailedStep`, a step has run after the failed step. */
+    aCleanupStepHasRun: (_, retry: facts.Retry) => partial.findCleanupStep(retry) !== undefined,
+    /** With `fromFailedStep`, a job was stopped or timed out, and its last finished step has a status function. */
+    aConditionIsUncertain: (_, retry: facts.Retry) => partial.findUncertainCondition(retry) !== undefined,
+    /** With `fromFailedStep`, a job has lost its workspace, its services or its child run. */
+    keptWorkIsLost: (_, retry: facts.Retry) => partial.findLostWork(retry) !== undefined,
     /** The Skip selects no job that failed or was stopped. */
-    noFailedJobSelected: (_, { jobIds }: facts.Skip) => jobIds.length === 0,
+    noFailedJobSelected: (_, { selected }: skip.Skip) => selected.length === 0,
     /** A selected job needs another selected job, directly or indirectly. */
-    selectsADependent: (_, { dependent }: facts.Skip) => dependent !== undefined,
+    selectsADependent: (_, request: skip.Skip) => skip.findSelectedDependent(request) !== undefined,
     /** A selected job, or a failed job before it, has a gate that was not approved or that has outputs, at any depth. */
-    wouldPassAGate: (_, { gate }: facts.Skip) => gate !== undefined,
+    wouldPassAGate: (_, request: skip.Skip) => skip.findBlockingGate(request) !== undefined,
     /** A supplied output is undeclared or too large, or a job that is not a matrix instance lacks an output. */
-    aJobOutputIsInvalid: (_, { invalidOutputs }: facts.Skip) => invalidOutputs !== undefined,
+    aJobOutputIsInvalid: (_, request: skip.Skip) => skip.findInvalidOutput(request) !== undefined,
     /** Changed inputs would make the run's status grow beyond its limit. */
-    inputsAreTooLarge: (_, { changedInputs, addedBytes, freeBytes }: facts.Rerun) =>
+    inputsAreTooLarge: (_, { changedInputs, addedBytes, freeBytes }: facts.Retry) =>
       changedInputs.length > 0 && addedBytes > Math.max(freeBytes, 0),
   },
 }).createMachine({
@@ -323,15 +334,43 @@ export const workflowActionMachine = setup({
           {
             guard: { type: "anArtifactIsMissing", params: ({ event }) => event },
             target: "Failed",
-            actions: reject("ArtifactMissing", facts.noArtifact),
+            actions: reject("ArtifactMissing", findMissingArtifact),
             description: "A job cannot run again without an artifact.",
             meta: { writer: "controller", reason: "ArtifactMissing" },
           },
           {
-            guard: { type: "aJobCannotContinue", params: ({ event }) => event },
+            guard: { type: "aValueWouldChange", params: ({ event }) => event },
             target: "Failed",
-            actions: reject("CannotContinueJob", facts.notContinued),
-            description: "A job would have to repeat steps that the user asked to keep.",
+            actions: reject("CannotContinueJob", partial.findChangedValue),
+            description: "The finished steps of a job saw other values than its remaining steps would.",
+            meta: { writer: "controller", reason: "CannotContinueJob" },
+          },
+          {
+            guard: { type: "keptWorkIsOutdated", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("CannotContinueJob", partial.findOutdatedWork),
+            description: "Other jobs of the Retry make the finished steps of a job outdated.",
+            meta: { writer: "controller", reason: "CannotContinueJob" },
+          },
+          {
+            guard: { type: "aCleanupStepHasRun", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("CannotContinueJob", partial.findCleanupStep),
+            description: "A cleanup step may have undone the finished steps of its job.",
+            meta: { writer: "controller", reason: "CannotContinueJob" },
+          },
+          {
+            guard: { type: "aConditionIsUncertain", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("CannotContinueJob", partial.findUncertainCondition),
+            description: "A stop may have changed which steps of a job ran.",
+            meta: { writer: "controller", reason: "CannotContinueJob" },
+          },
+          {
+            guard: { type: "keptWorkIsLost", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("CannotContinueJob", partial.findLostWork),
+            description: "The results of the finished steps no longer exist.",
             meta: { writer: "controller", reason: "CannotContinueJob" },
           },
           {
@@ -374,28 +413,28 @@ export const workflowActionMachine = setup({
           {
             guard: { type: "selectsADependent", params: ({ event }) => event },
             target: "Failed",
-            actions: reject("CannotSkipJob", facts.dependentSkip),
+            actions: reject("CannotSkipJob", skip.findSelectedDependent),
             description: "The dependents of a skipped job must run again.",
             meta: { writer: "controller", reason: "CannotSkipJob" },
           },
           {
             guard: { type: "wouldPassAGate", params: ({ event }) => event },
             target: "Failed",
-            actions: reject("CannotSkipJob", facts.gateInTheWay),
+            actions: reject("CannotSkipJob", skip.findBlockingGate),
             description: "A Skip never replaces an approval.",
             meta: { writer: "controller", reason: "CannotSkipJob" },
           },
           {
             guard: { type: "aJobOutputIsInvalid", params: ({ event }) => event },
             target: "Failed",
-            actions: reject("InvalidOutputParameters", facts.badOutputs),
+            actions: reject("InvalidOutputParameters", skip.findInvalidOutput),
             description: "A job cannot accept the supplied outputs.",
             meta: { writer: "controller", reason: "InvalidOutputParameters" },
           },
           {
             guard: { type: "anArtifactIsMissing", params: ({ event }) => event },
             target: "Failed",
-            actions: reject("ArtifactMissing", facts.noArtifact),
+            actions: reject("ArtifactMissing", findMissingArtifact),
             description: "A dependent job cannot run without an artifact.",
             meta: { writer: "controller", reason: "ArtifactMissing" },
           },

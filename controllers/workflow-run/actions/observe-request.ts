@@ -4,10 +4,11 @@ import type { LastAttempt } from "#machines/workflow-action/facts.ts";
 import type { workflowActionMachine } from "#machines/workflow-action/machine.ts";
 import { gateOutputs } from "#workflows/gate-outputs.ts";
 import { outputsUseInputs } from "#workflows/input-use.ts";
-import { missingArtifact } from "#workflows/retry-set.ts";
+import { neededArtifacts } from "#workflows/retry-artifacts.ts";
 import { ownerOf } from "../run/family.ts";
 import { bytesOf, freeBytes, freeBytesForInputs } from "../status/budget.ts";
-import type { PlannedRetry } from "./failed-items.ts";
+import type { AttemptContext } from "./attempt.ts";
+import { passedGates, selectedJobs, suppliedOutputs } from "./observe-skip.ts";
 import type { ActionRequest } from "./request.ts";
 
 /** Reports what a WorkflowAction requests, and the state of its run after the preceding actions. */
@@ -51,29 +52,38 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
     return { gates: results, freeBytes: freeBytes(snapshot.context.status), now };
   },
   INPUTS_INVALID(request) {
-    const rerun = request.rerun();
-    return rerun?.ok === false ? { message: rerun.message, now: request.now } : undefined;
+    const result = request.retryResult();
+    return result?.ok === false ? { message: result.message, now: request.now } : undefined;
   },
   RETRY_PLANNED(request) {
-    const rerun = request.rerun();
-    if (!rerun?.ok) return undefined;
-    const { plan, set, changed, addedBytes } = rerun;
+    const result = request.retryResult();
+    if (!result?.ok) return undefined;
+    const { context, nextJobs, partialJobs } = result.attempt;
+    const { plan, jobs, set, changedInputs } = context;
     return {
       ...retryOptions(request),
       jobIds: [...set.keys()],
-      changedInputs: [...changed],
-      outputsUseChangedInputs: outputsUseInputs(plan, changed),
-      missingArtifact: missingArtifactOf(request, rerun),
-      cannotContinue: rerun.fromStep?.obstacle,
-      addedBytes,
+      changedInputs: [...changedInputs],
+      outputsUseChangedInputs: outputsUseInputs(plan, changedInputs),
+      neededArtifacts: artifactsOf(request, context),
+      partialJobs,
+      // The jobs may be stored in pages, so the space that they free is not available for the inputs.
+      addedBytes: bytesOf(result.inputFields) + Math.max(0, bytesOf(nextJobs) - bytesOf(jobs)),
       freeBytes: freeBytesForInputs(request.run.status),
     };
   },
   SKIP_PLANNED(request) {
-    const { action, selector, skipPlan } = request;
+    const { action, selector, snapshot, skipResult: result } = request;
     if (action.spec.action !== "Skip") return undefined;
-    const planned = skipPlan && { ...skipPlan.facts, missingArtifact: missingArtifactOf(request, skipPlan) };
-    return { ...lastAttempt(request), selector, jobIds: [], ...planned };
+    return {
+      ...lastAttempt(request),
+      selector,
+      selected: result ? selectedJobs(result) : [],
+      gates: result ? passedGates(result) : [],
+      neededArtifacts: result ? artifactsOf(request, result.attempt.context) : [],
+      outputs: suppliedOutputs(action.spec.skip?.outputParameters),
+      freeBytes: freeBytes(snapshot.context.status),
+    };
   },
 };
 
@@ -88,10 +98,10 @@ function lastAttempt({ run, snapshot, plan, now }: ActionRequest): LastAttempt {
   };
 }
 
-function missingArtifactOf({ run, runUids = [], batches = [] }: ActionRequest, { plan, jobs, set }: PlannedRetry) {
+function artifactsOf({ run, runUids = [], batches = [] }: ActionRequest, { plan, jobs, set }: AttemptContext) {
   const storeEntries = new Set([...runUids, ...batches.map(({ metadata }) => batchEntry(metadata.uid))]);
   // A restored run has no Runs for the jobs that it kept, but the archive has preserved their artifacts.
-  return missingArtifact(plan, jobs, set, run.status?.restoredFrom ? undefined : storeEntries);
+  return [...neededArtifacts(plan, jobs, set, run.status?.restoredFrom ? undefined : storeEntries)];
 }
 
 function gates({ run, selector, waiting, matching, now }: ActionRequest) {

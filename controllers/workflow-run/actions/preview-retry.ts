@@ -9,9 +9,10 @@ import { listOf } from "#workflows/field-error.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";
 import type { EarlierWork } from "../run/context.ts";
+import { describeAttempt } from "./describe-attempt.ts";
 import { requestObservers } from "./observe-request.ts";
 import { type ActionRequest, requestOf } from "./request.ts";
-import { acceptedPlan, describeRerun } from "./retry.ts";
+import { acceptedRetry } from "./retry.ts";
 import { acceptedSkip } from "./skip.ts";
 
 /** A run, and the objects on which the result of a Retry or a Skip depends. */
@@ -36,14 +37,15 @@ export const previewRetry = (
     { action: "Retry", retry },
     now,
     (request) =>
-      `If you retry WorkflowRun ${target.run.metadata.name}, ${describeRerun(acceptedPlan(request), allNames)}`,
+      `If you retry WorkflowRun ${target.run.metadata.name}, ${describeAttempt(acceptedRetry(request).attempt, allNames)}`,
   );
 
 /** Returns the result that the controller would give a Skip. */
 export const previewSkip = (target: RetryTarget, skip: NonNullable<WorkflowActionSpec["skip"]>, now: number): Preview =>
   preview(target, { action: "Skip", skip }, now, (request) => {
-    const planned = acceptedSkip(request);
-    return `If you skip ${listOf(planned.facts.jobIds, allNames)}, ${describeRerun(planned, allNames)}`;
+    const { attempt, selected } = acceptedSkip(request);
+    const ids = selected.map(({ id }) => id);
+    return `If you skip ${listOf(ids, allNames)}, ${describeAttempt(attempt, allNames)}`;
   });
 
 function preview(

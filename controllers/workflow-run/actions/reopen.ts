@@ -7,14 +7,14 @@ import { jobWorkflowMachine, jobWorkflowStatus, restoreJobWorkflow } from "#mach
 import { step } from "#machines/lib/settle.ts";
 import { instanceKey } from "#workflows/matrix.ts";
 import { chainOf, type JobPlan, type WorkflowPlan } from "#workflows/plan.ts";
-import { instanceKeys, type Placed, type Rerun } from "#workflows/retry-set.ts";
+import { instanceKeys, type Placed, type Rerun, type RetrySet } from "#workflows/retry-set.ts";
 import { memberOf } from "#workflows/values.ts";
 import { newInstance, stillFormer } from "../job/instances.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
 
 /** Returns what a job or an instance keeps from its last attempt. */
-type KeptBy = (id: string) => Pick<Reopening, "batch" | "call" | "continuation">;
+type KeptBy = (id: string) => Pick<Reopening, "batch" | "call" | "keptSteps">;
 
 /**
  * Returns the jobs of a retried run. The jobs in the retry set get another attempt, and the other jobs are unchanged.
@@ -25,7 +25,7 @@ type KeptBy = (id: string) => Pick<Reopening, "batch" | "call" | "continuation">
  */
 export function reopenJobs(
   jobs: Jobs,
-  set: ReadonlyMap<string, Rerun>,
+  set: RetrySet,
   runAttempt: number,
   now: number,
   { plan, keptBy }: { readonly plan: WorkflowPlan; readonly keptBy?: KeptBy },

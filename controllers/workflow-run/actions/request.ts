@@ -7,9 +7,10 @@ import { matchesNode, parseNodeFieldSelector } from "#workflows/node-field-selec
 import type { WorkflowPlan } from "#workflows/plan.ts";
 import { allOwned, type EarlierWork, planIn, type RunContext } from "../run/context.ts";
 import { outputsSoFar } from "../run/observers.ts";
+import { nextNumber } from "./attempt.ts";
 import { type ActiveGate, activeGates, whyDenied } from "./gates.ts";
-import { nextNumber, planRerun, type RerunPlan } from "./plan-rerun.ts";
-import { planSkip, type SkipPlan } from "./plan-skip.ts";
+import { planRetry, type RetryResult } from "./plan-attempt.ts";
+import { planSkip, type SkipResult } from "./plan-skip.ts";
 
 /** The run to which an action applies. A preview and an archived run omit the fields that a Retry does not need. */
 export interface ActionTarget extends EarlierWork, Pick<RunContext, "run" | "root" | "heldBy" | "now"> {
@@ -65,9 +66,9 @@ export interface ActionRequest extends ActionTarget {
   /** The values for the outputs of the matching gates. */
   readonly supplied: Readonly<Record<string, string>> | undefined;
   /** Plans a Retry on first use. Returns undefined for other actions, and if the graph or the selector is unusable. */
-  rerun(): RerunPlan | undefined;
+  retryResult(): RetryResult | undefined;
   /** Present for a Skip, unless the graph or the selector is unusable. */
-  readonly skipPlan: SkipPlan | undefined;
+  readonly skipResult: SkipResult | undefined;
 }
 
 export function requestOf(action: WorkflowAction, target: ActionTarget, snapshot: WorkflowRunSnapshot): ActionRequest {
@@ -82,7 +83,7 @@ export function requestOf(action: WorkflowAction, target: ActionTarget, snapshot
   const denials = matching.map((gate) => whyDenied(gate, action, authorsOf(run, target.root)));
   const current = { ...run, status: workflowRunStatus(snapshot) };
   const next = { ...target, rootAttempt: nextNumber(current) };
-  let planned: RerunPlan | undefined;
+  let planned: RetryResult | undefined;
   return {
     ...target,
     snapshot,
@@ -94,11 +95,11 @@ export function requestOf(action: WorkflowAction, target: ActionTarget, snapshot
     approvable: matching.filter((_, index) => denials[index] === undefined),
     denial: denials.find((denial) => denial !== undefined),
     supplied: parsed && resume?.outputParameters,
-    skipPlan:
+    skipResult:
       verb === "Skip" && plan && parsed?.ok ? planSkip(current, plan, action, parsed.selector, next) : undefined,
-    rerun() {
+    retryResult() {
       if (verb !== "Retry" || plan === undefined || parsed?.ok === false) return undefined;
-      planned ??= planRerun(current, plan, retry, parsed?.selector, next);
+      planned ??= planRetry(current, plan, retry ?? {}, parsed?.selector, next);
       return planned;
     },
   };

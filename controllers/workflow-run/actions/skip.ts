@@ -1,26 +1,28 @@
 import { clip } from "#machines/lib/text.ts";
 import { listOf } from "#workflows/field-error.ts";
-import type { SkipPlan } from "./plan-skip.ts";
+import { describeAttempt } from "./describe-attempt.ts";
+import type { SkipResult } from "./plan-skip.ts";
 import type { ActionRequest, Applied } from "./request.ts";
-import { describeRerun, reopenRun } from "./retry.ts";
+import { reopenRun } from "./retry.ts";
 
 /** Skip: continues a run that has ended, as if the selected jobs had succeeded with the supplied outputs. */
 export function skip(request: ActionRequest): Applied {
   const { action, run } = request;
-  const planned = acceptedSkip(request);
-  const { snapshot, taken } = reopenRun(request, { jobs: planned.next });
-  const jobs = listOf(planned.facts.jobIds);
+  const { attempt, selected } = acceptedSkip(request);
+  const { snapshot, taken } = reopenRun(request, { jobs: attempt.nextJobs });
+  const jobs = listOf(selected.map(({ id }) => id));
   const suppliedOutputs = Object.keys(action.spec.skip?.outputParameters ?? {}).length > 0;
   const history = { jobs: clip(jobs, 512), ...(suppliedOutputs && { suppliedOutputs }) };
   return {
     snapshot,
     taken,
     history,
-    message: `WorkflowRun ${run.metadata.name} continues without ${jobs}: ${describeRerun(planned)}`,
+    message: `WorkflowRun ${run.metadata.name} continues without ${jobs}: ${describeAttempt(attempt)}`,
   };
 }
 
-export function acceptedSkip({ skipPlan }: ActionRequest): SkipPlan {
-  if (skipPlan === undefined) throw new Error("the workflow-action statechart accepted a Skip that cannot be planned");
-  return skipPlan;
+export function acceptedSkip({ skipResult }: ActionRequest): SkipResult {
+  if (skipResult === undefined)
+    throw new Error("the workflow-action statechart accepted a Skip that cannot be planned");
+  return skipResult;
 }

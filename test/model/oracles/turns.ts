@@ -58,7 +58,7 @@ function checkReopened({ before, event, after }: Move): string[] {
   const history = [...((before.attempts ?? []) as object[]), ...(has(before, "attempt") ? [last] : [])];
   const next = Math.max(number(attempt) + 1, number(field(event, "matrixAttempt")));
   const { attempts = [], ...rest } = after;
-  const { filesOf, steps } = Object(field(event, "continuation"));
+  const { filesOf, steps } = Object(field(event, "keptSteps"));
   const equals = (actual: unknown, expected: unknown) =>
     isDeepStrictEqual(JSON.parse(JSON.stringify(actual)), JSON.parse(JSON.stringify(expected)));
   return claims({

@@ -1,8 +1,19 @@
 import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
+import type { NeededArtifact } from "#machines/workflow-action/needed-artifacts.ts";
+import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import { jsonEqual } from "#util/json.ts";
 import { claims, common, field, finished, has, type Move, type Oracle, type Status } from "./oracle.ts";
 
 const terminal = ["Succeeded", "Failed"];
+
+const isAvailable = ({ deleted, produced, isOptional, hasReopenedInstances }: NeededArtifact): boolean =>
+  deleted === 0 && (produced > 0 || isOptional || hasReopenedInstances);
+
+function canContinue({ steps, call, ...job }: PartialJob): boolean {
+  if (job.hasChangedInputs || job.reopenedNeed || job.isWholeMatrixReopened) return false;
+  if (call) return call.hasResults && !call.hasMoved && !call.passesRunAttempt;
+  return steps?.workspace?.phase === "Bound" && !(steps.hasServices || steps.laterStep || steps.conditionalStep);
+}
 
 /** For each event, in priority order, the reason that the action gets, or false if the event is ignored. */
 const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string | false | undefined } = {
@@ -40,22 +51,25 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
     jobIds,
     changedInputs: [input],
     outputsUseChangedInputs,
-    missingArtifact,
-    cannotContinue,
+    neededArtifacts,
+    partialJobs,
     addedBytes,
     freeBytes,
   }) {
     if (!(jobIds[0] || (input && outputsUseChangedInputs))) return "NothingToRetry";
-    if (missingArtifact) return "ArtifactMissing";
-    if (cannotContinue) return "CannotContinueJob";
+    if (!neededArtifacts.every(isAvailable)) return "ArtifactMissing";
+    if (!partialJobs.every(canContinue)) return "CannotContinueJob";
     return input !== undefined && addedBytes > 0 && addedBytes > freeBytes && "InvalidInputs";
   },
-  SKIP_PLANNED({ parent, phase, hasJobs, hasWorkflow, jobIds, dependent, gate, invalidOutputs, missingArtifact }) {
+  SKIP_PLANNED({ parent, phase, hasJobs, hasWorkflow, selected, gates, outputs, freeBytes, neededArtifacts }) {
     if (parent) return "NothingToSkip";
     if (!terminal.includes(phase)) return "WorkflowNotCompleted";
-    if (!(hasJobs && hasWorkflow && jobIds[0])) return "NothingToSkip";
-    if (dependent || gate) return "CannotSkipJob";
-    return invalidOutputs ? "InvalidOutputParameters" : missingArtifact !== undefined && "ArtifactMissing";
+    if (!(hasJobs && hasWorkflow && selected[0])) return "NothingToSkip";
+    if (selected.some(({ job }) => selected.some(({ ancestors }) => ancestors.includes(job)))) return "CannotSkipJob";
+    if (!gates.every((gate) => gate.isApproved && !gate.hasOutputs)) return "CannotSkipJob";
+    const fits = outputs.characters <= outputs.maxCharacters && outputs.bytes <= freeBytes;
+    if (!fits || !jsonEqual(outputs.names, selected[0].declaredOutputs)) return "InvalidOutputParameters";
+    return !neededArtifacts.every(isAvailable) && "ArtifactMissing";
   },
   RUN_RECREATED: () => undefined,
   RUN_REFUSED: () => "ChildRefused",

@@ -42,9 +42,48 @@ export const rerun = {
   jobIds: ["a"],
   changedInputs: [],
   outputsUseChangedInputs: false,
+  neededArtifacts: [],
+  partialJobs: [],
   addedBytes: 10,
   freeBytes: 10,
 } as const;
+export const artifact = {
+  name: "dist",
+  consumer: "use",
+  part: 'step "one"',
+  producer: "make",
+  isOptional: false,
+  isProducerSkipped: false,
+  hasReopenedInstances: false,
+  produced: 0,
+  deleted: 0,
+};
+export const partialJob = { id: "a", callers: [], hasChangedInputs: false, isWholeMatrixReopened: false };
+export const stepFacts = { hasServices: false };
+const steps = { ...stepFacts, workspace: { mode: "RuntimePodLocal", phase: "Bound" } } as const;
+const call = { hasResults: true, hasMoved: false, passesRunAttempt: false };
+const partialJobs = [
+  { steps },
+  { steps, hasChangedInputs: true },
+  { steps, reopenedNeed: "b" },
+  { steps, isWholeMatrixReopened: true },
+  { steps: { ...steps, laterStep: "undo" } },
+  { steps: { ...steps, conditionalStep: "publish" } },
+  { steps: { ...steps, hasServices: true } },
+  { steps: stepFacts },
+  { call },
+  { call: { ...call, hasResults: false } },
+  { call: { ...call, hasMoved: true } },
+  { call: { ...call, passesRunAttempt: true } },
+].map((facts) => ({ ...partialJob, ...facts }));
+export const selectedJob = (id: string, ...ancestors: string[]) => ({
+  id,
+  job: id,
+  ancestors,
+  declaredOutputs: [],
+  builtInOutputs: [],
+});
+const gate = { name: "a/ask", isApproved: true, hasOutputs: false };
 export const skip = {
   type: "SKIP_PLANNED",
   ...about,
@@ -52,7 +91,11 @@ export const skip = {
   phase: "Failed",
   hasJobs: true,
   hasWorkflow: true,
-  jobIds: ["use"],
+  selected: [selectedJob("use", "make")],
+  gates: [],
+  neededArtifacts: [],
+  outputs: { names: [], characters: 0, maxCharacters: 65_536, bytes: 2 },
+  freeBytes: 100,
 } as const;
 export const outputs = {
   type: "GATE_OUTPUTS_SEEN",
@@ -64,6 +107,8 @@ export const outputs = {
   now,
 } as const;
 export const denial = { type: "APPROVAL_DENIED", selector: "", suspended: false, approvable: 0, message, now } as const;
+export const oneOutput = { ...skip.outputs, names: ["no"], characters: 3, bytes: 10 };
+const declaring = { ...skip, selected: [{ ...selectedJob("a"), declaredOutputs: ["no"] }], outputs: oneOutput };
 const changed = { ...rerun, changedInputs: ["region"] };
 
 export const workflowActionSamples: Samples<WorkflowActionEvent> = {
@@ -120,9 +165,12 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
   RETRY_PLANNED: [
     { ...rerun, freeBytes: 9 },
     { ...rerun, jobIds: [], outputsUseChangedInputs: true },
-    { ...rerun, missingArtifact: message },
-    { ...rerun, missingArtifact: message, cannotContinue: message },
-    { ...changed, freeBytes: 9, cannotContinue: message },
+    ...[{}, { isOptional: true }, { hasReopenedInstances: true }, { produced: 1 }, { produced: 1, deleted: 1 }].map(
+      (facts) => ({ ...rerun, neededArtifacts: [{ ...artifact, ...facts }] }),
+    ),
+    ...partialJobs.map((job) => ({ ...rerun, partialJobs: [job] })),
+    { ...rerun, neededArtifacts: [artifact], partialJobs },
+    { ...changed, freeBytes: 9, partialJobs },
     changed,
     { ...changed, jobIds: [] },
     { ...changed, jobIds: [], outputsUseChangedInputs: true },
@@ -134,11 +182,17 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     { ...skip, parent: "top", phase: "Running" },
     { ...skip, phase: "Stopping", hasJobs: false },
     { ...skip, hasWorkflow: false },
-    { ...skip, jobIds: [], dependent: "b" },
-    { ...skip, dependent: "b" },
-    { ...skip, gate: "a/ask", invalidOutputs: message },
-    { ...skip, invalidOutputs: message, missingArtifact: message },
-    { ...skip, missingArtifact: message },
+    { ...skip, selected: [] },
+    { ...skip, selected: [selectedJob("make"), ...skip.selected] },
+    { ...skip, gates: [gate] },
+    { ...skip, gates: [{ ...gate, hasOutputs: true }] },
+    { ...skip, gates: [{ ...gate, isApproved: false }], outputs: oneOutput },
+    declaring,
+    { ...declaring, outputs: skip.outputs },
+    { ...declaring, outputs: { ...oneOutput, maxCharacters: 2 } },
+    { ...declaring, freeBytes: 9 },
+    { ...skip, outputs: oneOutput, neededArtifacts: [artifact] },
+    { ...skip, neededArtifacts: [artifact] },
   ],
   RUN_RECREATED: [{ type: "RUN_RECREATED", ...about, uid: "u" }],
   RUN_REFUSED: [{ type: "RUN_REFUSED", message, now }],

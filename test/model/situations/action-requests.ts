@@ -3,10 +3,25 @@
 import { causes } from "#api/causes.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
-import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import type { Skip } from "#machines/workflow-action/facts.ts";
+import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
-import { denial, outputs, request, rerun, resume, retry, skip, stop } from "../samples/workflow-action.ts";
+import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
+import type { Skip } from "#machines/workflow-action/skip-rules.ts";
+import {
+  artifact,
+  denial,
+  oneOutput,
+  outputs,
+  partialJob,
+  request,
+  rerun,
+  resume,
+  retry,
+  selectedJob,
+  skip,
+  stepFacts,
+  stop,
+} from "../samples/workflow-action.ts";
 
 export const workflow: WorkflowSpec = {
   inputs: { region: { type: "string", default: "north" } },
@@ -16,7 +31,14 @@ export const workflow: WorkflowSpec = {
       "runs-on": "bash",
       steps: [{ name: "ask", suspend: { approvers: { users: ["ann"] }, outputs: { ok: { default: "yes" } } } }],
     },
-    make: { "runs-on": "bash", steps: [{ name: "one", run: "true" }] },
+    make: {
+      "runs-on": "bash",
+      steps: [
+        { name: "one", run: "true" },
+        { name: "two", run: "true" },
+        { name: "three", if: "always()", run: "true" },
+      ],
+    },
     use: {
       "runs-on": "bash",
       needs: ["make"],
@@ -65,7 +87,6 @@ const newRegion = { ...rerun, changedInputs: ["region"], outputsUseChangedInputs
 const unknownOutput = 'gate a/ask does not expect the output "no": its outputs are ok';
 const missingArtifact =
   'step "one" of job "use" needs artifact "dist" from job "make", which is not being retried and did not produce that artifact';
-const cannotContinue = 'job "a" cannot continue from its failed step, because its workspace no longer exists';
 const badSelector = '"job" is not a valid selector term: use FIELD=VALUE or FIELD!=VALUE';
 const badInput = 'spec.retry.inputs.zone: Workflow "ci" has no input "zone". Available inputs: region.';
 /** Outputs that fill the status. */
@@ -84,6 +105,28 @@ function skipping(facts: Partial<Skip>, rejection?: string, outputParameters = {
     ...(rejection && { rejection }),
   };
 }
+
+const jobWithSteps = (phase: JobStatus["phase"], ...phases: StepStatus["phase"][]): JobStatus => ({
+  phase,
+  steps: phases.map((each, index) => ({ name: ["one", "two", "three"][index] ?? "", phase: each })),
+});
+
+/** A rejected Retry from the failed step. By default, the job `make` has failed in its second step. */
+function fromFailedStep(
+  why: string,
+  facts: Partial<PartialJob>,
+  statuses: Record<string, JobStatus> = {},
+  planned: typeof rerun | typeof newRegion = rerun,
+): RequestCase {
+  const job = { ...partialJob, id: "make", steps: stepFacts, ...facts };
+  return {
+    status: { ...failed, jobs: { ...jobs, make: jobWithSteps("Failed", "Succeeded", "Failed"), ...statuses } },
+    spec: { action: "Retry", retry: { fromFailedStep: true } },
+    reports: [retry, { ...planned, jobIds: ["make", "use"], partialJobs: [job] }],
+    rejection: `job "${job.id}" cannot continue from its failed step, because ${why}`,
+  };
+}
+
 const invalidOutputs = 'job use has no output "no" (available outputs: none)';
 const skippedArtifact =
   'step "one" of job "use" needs artifact "dist" from job "make", but a skipped job has no artifacts';
@@ -99,24 +142,32 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     "WorkflowRun ci has not ended; wait for it to finish, or stop it first",
   ),
   "a Skip without the saved Workflow": skipping(
-    { hasWorkflow: false, jobIds: [] },
+    { hasWorkflow: false, selected: [] },
     "the saved copy of the Workflow for WorkflowRun ci no longer exists; create a new WorkflowRun",
   ),
   "a Skip with a blank selector": skipping(
-    { selector: " ", jobIds: [] },
+    { selector: " ", selected: [] },
     "no job is selected; set spec.skip.nodeFieldSelector",
   ),
   "a Skip of a job and its dependent": skipping(
-    { selector: "job!=a", jobIds: ["make", "use"], dependent: "use" },
+    { selector: "job!=a", selected: [selectedJob("make"), ...skip.selected] },
     "job use depends on another selected job, so it must run again; skip only the earlier job",
   ),
   "a Skip of a gate": skipping(
-    { selector: "job=a", jobIds: ["a"], gate: "a/ask" },
+    {
+      selector: "job=a",
+      selected: [selectedJob("a")],
+      gates: [{ name: "a/ask", isApproved: false, hasOutputs: true }],
+    },
     "a Skip cannot pass gate a/ask, because the gate was not approved or has outputs",
   ),
-  "a Skip with an undeclared output": skipping({ invalidOutputs }, invalidOutputs, { no: "1" }),
+  "a Skip with an undeclared output": skipping({ outputs: oneOutput }, invalidOutputs, { no: "1" }),
   "a Skip of a job whose artifact is needed": skipping(
-    { selector: "job=make", jobIds: ["make"], missingArtifact: skippedArtifact },
+    {
+      selector: "job=make",
+      selected: [selectedJob("make")],
+      neededArtifacts: [{ ...artifact, isProducerSkipped: true }],
+    },
     skippedArtifact,
   ),
   "a Stop": { status: atGate, spec: { action: "Stop" }, reports: [{ ...stop, waiting, matching: waiting }] },
@@ -253,15 +304,29 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
   "a Retry without an artifact": {
     status: { ...failed, jobs: { ...jobs, use: { phase: "Failed" } } },
     spec: { action: "Retry" },
-    reports: [retry, { ...rerun, jobIds: ["use"], missingArtifact }],
+    reports: [retry, { ...rerun, jobIds: ["use"], neededArtifacts: [artifact] }],
     rejection: missingArtifact,
   },
-  "a Retry from the failed step without a workspace": {
-    status: { ...failed, jobs: { ...jobs, a: { phase: "Failed", steps: [{ name: "ask", phase: "Succeeded" }] } } },
-    spec: { action: "Retry", retry: { fromFailedStep: true } },
-    reports: [retry, { ...rerun, cannotContinue }],
-    rejection: cannotContinue,
+  "a Retry from the failed step without a workspace": fromFailedStep("its workspace no longer exists", {}),
+  "a Retry from the failed step with another input": {
+    ...fromFailedStep("the Retry changes an input", { hasChangedInputs: true }, {}, newRegion),
+    spec: { action: "Retry", retry: { fromFailedStep: true, inputs: { region: "south" } } },
   },
+  "a Retry from the failed step of a job whose dependency failed": fromFailedStep(
+    'it needs job "make", which runs again',
+    { id: "use", reopenedNeed: "make" },
+    { make: { phase: "Failed" }, use: jobWithSteps("Failed", "Succeeded") },
+  ),
+  "a Retry from the failed step after a cleanup step": fromFailedStep(
+    'the later step "three" has run, and may have undone earlier steps',
+    { steps: { ...stepFacts, laterStep: "three" } },
+    { make: jobWithSteps("Failed", "Succeeded", "Failed", "Succeeded") },
+  ),
+  "a Retry from the failed step after a Stop": fromFailedStep(
+    'it was stopped or timed out, which may have changed the condition of step "three"',
+    { steps: { ...stepFacts, conditionalStep: "three" } },
+    { make: jobWithSteps("Cancelled", "Succeeded", "Succeeded", "Succeeded") },
+  ),
   "a Retry with inputs for a full status": {
     status: {
       ...failed,

@@ -1,0 +1,78 @@
+/** Describes the next attempt of a run, for the result and the preview of a Retry or a Skip. */
+import { failsRun } from "#machines/work/derive.ts";
+import { listOf } from "#workflows/field-error.ts";
+import { instanceKey } from "#workflows/matrix.ts";
+import { instanceKeys } from "#workflows/retry-set.ts";
+import type { AttemptPlan } from "./attempt.ts";
+
+/** Names the jobs that run again. By default, the list is short enough for a status. */
+export function describeAttempt(attempt: AttemptPlan, maxNames?: number): string {
+  const { failedItems, fromFailedStep } = attempt.context.options;
+  const batches = atEveryDepth(attempt, ({ keptBatches }) => keptBatches);
+  const steps = atEveryDepth(attempt, ({ keptSteps }) => keptSteps);
+  const left = Object.entries(attempt.nextJobs)
+    .filter(([, job]) => job.instances === undefined && failsRun(job))
+    .map(([id]) => id);
+  const warning = `the run will fail again, and dependent jobs can be skipped, unless you also retry ${listOf(left, maxNames)}`;
+  return [
+    whatRuns(attempt, maxNames),
+    ...(failedItems ? whichItems(batches) : []),
+    ...(fromFailedStep ? [whichSteps(steps, maxNames)] : []),
+    ...(left.length > 0 ? [warning] : []),
+  ].join("; ");
+}
+
+/** Collects entries from a run and from the child runs that it keeps. The ID of a nested job is `CALLER/JOB`. */
+export function atEveryDepth<T>(
+  attempt: AttemptPlan,
+  entriesOf: (attempt: AttemptPlan) => Iterable<readonly [string, T]>,
+): Map<string, T> {
+  const nested = [...attempt.keptCalls].flatMap(([caller, inner]) =>
+    [...atEveryDepth(inner, entriesOf)].map(([id, value]) => [`${caller}/${id}`, value] as const),
+  );
+  return new Map([...entriesOf(attempt), ...nested]);
+}
+
+function whichItems(batches: AttemptPlan["keptBatches"]): string[] {
+  if (batches.size === 0) return ["no job has failed items"];
+  const ids = (isKept: boolean) => [...batches.keys()].filter((id) => (batches.get(id) !== undefined) === isKept);
+  const some = ids(true);
+  const all = ids(false);
+  return [
+    ...(some.length > 0 ? [`only the failed items run in: ${listOf(some)}`] : []),
+    ...(all.length > 0 ? [`all items run, because the earlier results cannot be reused, in: ${listOf(all)}`] : []),
+  ];
+}
+
+function whichSteps(keptSteps: AttemptPlan["keptSteps"], maxNames?: number): string {
+  if (keptSteps.size === 0) return "every job starts from its first step";
+  const names = [...keptSteps].map(([id, { steps }]) => {
+    const next = steps.find(({ phase }) => phase === "Waiting");
+    return next ? `${id}/${next.name}` : `the end of ${id}`;
+  });
+  return `the run continues from ${listOf(names, maxNames)}; files and variables from the failed attempt remain, and its background processes have stopped`;
+}
+
+/** A job that keeps its child run is represented by the jobs that the child runs again. */
+function rerunIds({ context, keptCalls }: AttemptPlan): string[] {
+  return [...context.set]
+    .flatMap(([id, rerun]) =>
+      rerun === "all" ? id : rerun.flatMap(({ runs }, index) => (runs ? instanceKey(id, index) : [])),
+    )
+    .flatMap((id) => {
+      const inner = keptCalls.get(id);
+      return inner ? rerunIds(inner).map((each) => `${id}/${each}`) : id;
+    });
+}
+
+function whatRuns(attempt: AttemptPlan, maxNames?: number): string {
+  const ids = rerunIds(attempt);
+  const gone = [...attempt.context.set].flatMap(([id, rerun]) =>
+    rerun === "all"
+      ? []
+      : instanceKeys(attempt.context.jobs, id).filter((key) => !rerun.some(({ from }) => from === key)),
+  );
+  const count = ids.length === 1 ? "1 job" : `${ids.length} jobs`;
+  const again = ids.length === 0 ? "no jobs will run again" : `${count} will run again (${listOf(ids, maxNames)})`;
+  return gone.length === 0 ? again : `${again}; no longer in the matrix: ${listOf(gone)}`;
+}

@@ -1,0 +1,73 @@
+/** Finds the steps that a Retry from the failed step would keep. */
+import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
+import type { KeptSteps } from "#machines/job/status.ts";
+import { newStep } from "#machines/step/machine.ts";
+import { isBad } from "#machines/work/derive.ts";
+import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
+import { keptFiles, workspaceFacts } from "#workflows/child-workspace.ts";
+import { type JobPlan, type StepPlan, stepsOf } from "#workflows/plan.ts";
+import { workspaceNameOf } from "../job/workspace.ts";
+import type { AttemptContext } from "./attempt.ts";
+import { unsuccessfulJobs } from "./unsuccessful-jobs.ts";
+
+interface StartedJob {
+  readonly facts: PartialJob;
+  /** Whether a step ran before the failed step. Otherwise, the job has only its files to keep. */
+  readonly hasFinishedWork: boolean;
+  readonly kept: KeptSteps;
+}
+
+/** Yields the unsuccessful jobs of the retry set in which a step has run. */
+export function* startedJobs(context: AttemptContext): Generator<StartedJob> {
+  const { run, changedInputs, jobWorkspaces = [] } = context;
+  const workspaces = new Map(jobWorkspaces.map((workspace) => [workspace.metadata.name, workspace]));
+  for (const { job, status, facts } of unsuccessfulJobs(context)) {
+    if (!status.steps?.some(hasRun)) continue;
+    const plans = stepsOf(job);
+    const { finished, ...split } = splitAtFailedStep(plans, status);
+    const workspace = workspaceFacts(workspaces.get(workspaceNameOf(run, facts.id, status)));
+    const steps = { ...split, workspace, hasServices: hasServices(job) };
+    yield {
+      facts: { ...facts, hasChangedInputs: changedInputs.size > 0, steps },
+      hasFinishedWork: finished.some(hasRun),
+      kept: {
+        filesOf: keptFiles(status) ?? { attempt: status.attempt ?? 1, collision: status.collision ?? 0 },
+        steps: plans.map(({ name, index }) => finished[index] ?? newStep(name)),
+      },
+    };
+  }
+}
+
+const hasServices = (job: JobPlan): boolean =>
+  Boolean(job.github?.services) ||
+  stepsOf(job).some(({ work }) => work.kind === "builtIn" && work.task.phase === "setup");
+
+const hasRun = ({ phase, steps = [] }: StepStatus): boolean =>
+  (phase !== "Skipped" && phase !== "Waiting") || steps.some(hasRun);
+
+const isDone = (step: StepStatus): boolean =>
+  step.phase === "Skipped" ? step.reason === "ConditionNotMet" : !isBad(step);
+
+interface Split {
+  /** The steps before the failed step. If that step uses an Action, it follows as a waiting step with the Action's finished steps. */
+  readonly finished: readonly StepStatus[];
+  readonly laterStep: string | undefined;
+  readonly conditionalStep: string | undefined;
+}
+
+/** Divides the steps of a job or an Action. */
+function splitAtFailedStep(plans: readonly StepPlan[], { phase, reason, steps = [] }: JobStatus | StepStatus): Split {
+  const failed = steps.find((step) => !isDone(step));
+  const index = failed ? steps.indexOf(failed) : steps.length;
+  const work = plans[index]?.work;
+  const inner = failed && work?.kind === "action" ? splitAtFailedStep(work.plan.steps, failed) : undefined;
+  const finished: StepStatus[] = steps.slice(0, index);
+  if (failed && inner?.finished.length) finished.push({ ...newStep(failed.name), steps: [...inner.finished] });
+  const previous = plans[index - 1];
+  const wasStopped = phase !== "Failed" || reason === "Timeout";
+  return {
+    finished,
+    laterStep: steps.slice(index + 1).find(hasRun)?.name ?? inner?.laterStep,
+    conditionalStep: wasStopped && previous?.if?.asksStatus ? previous.name : inner?.conditionalStep,
+  };
+}

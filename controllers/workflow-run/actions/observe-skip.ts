@@ -1,0 +1,59 @@
+/** Reports the jobs that a Skip selects, with their gates and outputs. */
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { failsRun } from "#machines/work/derive.ts";
+import type { GateFacts, SelectedJob, SuppliedOutputs } from "#machines/workflow-action/skip-rules.ts";
+import { jobKind } from "#workflows/jobs/kinds.ts";
+import { maxOutputs } from "#workflows/outputs.ts";
+import { callOf, gateOf, hasGate, type JobPlan, stepsOf } from "#workflows/plan.ts";
+import { bytesOf } from "../status/budget.ts";
+import { calledRunOf } from "./kept-calls.ts";
+import { type Member, membersOf } from "./members.ts";
+import type { SkipResult } from "./plan-skip.ts";
+
+export const selectedJobs = ({ selected }: SkipResult): SelectedJob[] =>
+  selected.map(({ id, job }) => ({
+    id,
+    job: job.id,
+    ancestors: job.ancestors,
+    declaredOutputs: [...(callOf(job)?.plan ?? job).outputs.keys()],
+    builtInOutputs: jobKind(job.work).outputs ?? [],
+  }));
+
+export const suppliedOutputs = (outputs: Readonly<Record<string, string>> = {}): SuppliedOutputs => ({
+  names: Object.keys(outputs),
+  characters: Object.entries(outputs).flat().join("").length,
+  maxCharacters: maxOutputs,
+  bytes: bytesOf(outputs),
+});
+
+/** Returns the gates of the selected jobs, and of the failed jobs before them. */
+export function passedGates({ selected, attempt }: SkipResult): GateFacts[] {
+  const { plan, jobs, calledRuns = [] } = attempt.context;
+  const ancestors = new Set(selected.flatMap(({ job }) => job.ancestors));
+  const failedBefore = membersOf(plan, jobs).filter(({ job, status }) => ancestors.has(job.id) && failsRun(status));
+  return [...selected, ...failedBefore].flatMap((member) => gatesOf(member, calledRuns));
+}
+
+/** With a status function, the failure itself may have made the condition false. */
+const isExcluded = (condition: JobPlan["if"], reason: string | undefined): boolean =>
+  reason === "ConditionNotMet" && !condition?.asksStatus;
+
+/** Returns the gates of a job, at any depth, that no condition has excluded. */
+function gatesOf(member: Member, calledRuns: readonly WorkflowRun[]): GateFacts[] {
+  const { job, id, status } = member;
+  if (!hasGate(job) || isExcluded(job.if, status.reason)) return [];
+  const called = callOf(job)?.plan;
+  const gates = called
+    ? membersOf(called, calledRunOf(status, calledRuns)?.status?.jobs).flatMap((each) => gatesOf(each, calledRuns))
+    : ownGates(member);
+  return gates.map((gate) => ({ ...gate, name: `${id}/${gate.name}` }));
+}
+
+function ownGates({ job, status }: Member): GateFacts[] {
+  return stepsOf(job).flatMap((step) => {
+    const gate = gateOf(step);
+    const { phase, reason } = status.steps?.[step.index] ?? {};
+    if (gate === undefined || isExcluded(step.if, reason)) return [];
+    return { name: step.name, isApproved: phase === "Succeeded", hasOutputs: gate.outputs.size > 0 };
+  });
+}

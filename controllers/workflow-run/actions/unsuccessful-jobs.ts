@@ -1,0 +1,39 @@
+/** Finds the reopened jobs that may keep part of their work. */
+import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
+import { instanceKey } from "#workflows/matrix.ts";
+import type { JobPlan } from "#workflows/plan.ts";
+import { isNowExcluded } from "#workflows/retry-conditions.ts";
+import { instanceKeys } from "#workflows/retry-set.ts";
+import { memberOf } from "#workflows/values.ts";
+import type { AttemptContext } from "./attempt.ts";
+
+interface UnsuccessfulJob {
+  readonly job: JobPlan;
+  readonly status: JobStatus;
+  /** The ID in the new attempt, in which an instance can have another index. */
+  readonly newId: string;
+  /** The facts that do not depend on the kind of job. */
+  readonly facts: Omit<PartialJob, "hasChangedInputs">;
+}
+
+/** Yields the jobs and instances in the retry set that did not succeed and will start again. */
+export function* unsuccessfulJobs(context: AttemptContext): Generator<UnsuccessfulJob> {
+  const { plan, jobs, set, values } = context;
+  for (const [name, rerun] of set) {
+    const job = plan.jobs.get(name);
+    if (job === undefined) continue;
+    const reopenedNeed = [...job.needs, ...job.ancestors].find((need) => set.has(need));
+    if (reopenedNeed === undefined && isNowExcluded(job, jobs, values)) continue;
+    const isWholeMatrixReopened = job.strategy !== undefined && rerun === "all";
+    const ids =
+      rerun === "all" ? [name, ...instanceKeys(jobs, name)] : rerun.map(({ from = "", runs }) => (runs ? from : ""));
+    for (const [index, id] of ids.entries()) {
+      const status = memberOf(jobs, id);
+      // A job that its condition excluded passes that reason to its steps, although they are not done.
+      if (status === undefined || status.phase === "Succeeded" || status.reason === "ConditionNotMet") continue;
+      const facts = { id, callers: [], reopenedNeed, isWholeMatrixReopened };
+      yield { job, status, newId: rerun === "all" ? id : instanceKey(name, index), facts };
+    }
+  }
+}

@@ -1,0 +1,98 @@
+/** The rules for keeping the finished work of a job that did not succeed. Each rule returns why the work cannot be kept. */
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+
+export interface WorkspaceFacts {
+  readonly mode: PersistentWorkspace["spec"]["mode"];
+  readonly phase: NonNullable<PersistentWorkspace["status"]>["phase"] | undefined;
+}
+
+interface StepFacts {
+  /** Absent if the workspace is deleted. */
+  readonly workspace?: WorkspaceFacts | undefined;
+  readonly hasServices: boolean;
+  /** A step that ran after the failed step. */
+  readonly laterStep?: string | undefined;
+  /** The last finished step of a job or an Action that was stopped or timed out, if its `if` has a status function. */
+  readonly conditionalStep?: string | undefined;
+}
+
+interface CallFacts {
+  /** The child run exists, has ended, and has the statuses of its jobs. */
+  readonly hasResults: boolean;
+  /** The instance has another index in the new matrix. A child finds its job by that index. */
+  readonly hasMoved: boolean;
+  readonly passesRunAttempt: boolean;
+}
+
+/** A reopened job or instance that did part of its work, either in steps or in a called Workflow. */
+export interface PartialJob {
+  readonly id: string;
+  /** The jobs that called its Workflow, outermost first. */
+  readonly callers: readonly string[];
+  readonly hasChangedInputs: boolean;
+  /** A dependency that is in the retry set. */
+  readonly reopenedNeed?: string | undefined;
+  readonly isWholeMatrixReopened: boolean;
+  readonly steps?: StepFacts;
+  readonly call?: CallFacts;
+}
+
+type Rule = (job: PartialJob) => string | undefined;
+
+const changedValue: Rule = ({ hasChangedInputs, call }) => {
+  if (hasChangedInputs) return "the Retry changes an input";
+  return call?.passesRunAttempt ? "it passes run.attempt to its Workflow" : undefined;
+};
+
+const outdatedWork: Rule = ({ reopenedNeed, isWholeMatrixReopened }) => {
+  if (reopenedNeed !== undefined) return `it needs job "${reopenedNeed}", which runs again`;
+  return isWholeMatrixReopened ? "its whole matrix runs again as a cleanup job" : undefined;
+};
+
+const cleanupStep: Rule = ({ steps }) =>
+  steps?.laterStep && `the later step "${steps.laterStep}" has run, and may have undone earlier steps`;
+
+/** The status does not show whether the step ran or was skipped before the stop, or because of it. */
+const uncertainCondition: Rule = ({ steps }) =>
+  steps?.conditionalStep &&
+  `it was stopped or timed out, which may have changed the condition of step "${steps.conditionalStep}"`;
+
+const lostWork: Rule = ({ steps, call }) => {
+  if (steps) return steps.hasServices ? "its services have stopped" : whyNotReusable(steps.workspace);
+  if (!call?.hasResults) return "the results of its child WorkflowRun no longer exist";
+  return call.hasMoved ? "its position in the matrix has changed" : undefined;
+};
+
+/** Returns why the workspace of a finished job cannot run more commands, or undefined if it can. */
+export function whyNotReusable(workspace: WorkspaceFacts | undefined): string | undefined {
+  if (workspace === undefined || workspace.phase === "Released") return "its workspace no longer exists";
+  if (workspace.mode === "DedicatedPod") return "its workspace is deleted with its dedicated Pod";
+  if (workspace.phase === "Lost") return "its Pod was lost, along with its files";
+  return workspace.phase === "Bound" ? undefined : "its workspace is not bound to a Pod";
+}
+
+/** Decides for a job that may also start over, because the user has not asked to keep any of its work. */
+export const canKeepWork = (job: PartialJob): boolean =>
+  [changedValue, outdatedWork, cleanupStep, uncertainCondition, lostWork].every((rule) => rule(job) === undefined);
+
+export interface PartialJobs {
+  /** Empty unless the Retry sets `fromFailedStep`. */
+  readonly partialJobs: readonly PartialJob[];
+  readonly now: number;
+}
+
+/** Turns a rule into a function that describes the first job that violates it. */
+const firstViolation =
+  (rule: Rule) =>
+  ({ partialJobs }: PartialJobs): string | undefined => {
+    const job = partialJobs.find(rule);
+    if (job === undefined) return undefined;
+    const location = job.callers.map((caller) => `in the Workflow of job "${caller}", `).join("");
+    return `${location}job "${job.id}" cannot continue from its failed step, because ${rule(job)}`;
+  };
+
+export const findChangedValue = firstViolation(changedValue);
+export const findOutdatedWork = firstViolation(outdatedWork);
+export const findCleanupStep = firstViolation(cleanupStep);
+export const findUncertainCondition = firstViolation(uncertainCondition);
+export const findLostWork = firstViolation(lostWork);
