@@ -25,6 +25,20 @@ describe.runIf(ownCluster)("an isolated job", () => {
     script("job-image.sh", "job");
   });
 
+  test("sizes its Pod up to the Runtime's ceiling", async () => {
+    const { namespace, run } = await setUpIsolatedJobs({ maxResources: { memory: "300Mi" } }, image("kruntimes-bash"));
+    const job = (memory: string) => ({
+      "runs-on": "ubuntu-latest",
+      isolation: "Pod",
+      resources: { requests: { memory } },
+      steps: [{ run: "true" }],
+    });
+    const { jobs, output } = await run(native({ fits: job("300Mi"), large: job("301Mi") }));
+    expect(ends(jobs), output).toEqual({ fits: "Succeeded", large: "PodStartFailed" });
+    const { items } = await adminClient().of(pods).list({ namespace, labelSelector: labels.isolation });
+    expect(items.map(({ spec }) => spec.containers[0]?.resources?.requests?.memory)).toEqual(["300Mi"]);
+  });
+
   test("of a GitHub workflow runs in its container, and reaches its services by name and by mapped port", async () => {
     const { namespace, run, krt } = await setUpIsolatedJobs({ warm: 1 }, image("kruntimes-bash"));
     const service = { image: jobImage, env: { PASSWORD: "${{ secrets.DB }}" } };
