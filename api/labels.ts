@@ -74,6 +74,8 @@ export const annotations = {
   capacity: "kruntimes.io/capacity",
   /** On a Runtime Pod, a number that increases whenever the agent supports new fields of a Run. */
   agentVersion: "kruntimes.io/agent-version",
+  /** On a Runtime Pod: the `terminationGracePeriod` with which the Pod was created. */
+  gracePeriod: "kruntimes.io/termination-grace-period",
   /** Set to `true` on a Runtime Pod whose agent keeps the logs and artifacts of archived runs. */
   archiveAware: "kruntimes.io/archive-aware",
   /** On a WorkflowRun that the controller has recreated, the UID of the archived run. Only `status.restoredFrom` is proof of that. */

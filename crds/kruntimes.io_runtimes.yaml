@@ -614,6 +614,11 @@ spec:
                     enabled:
                       description: "If false, the Runtime has no PodDisruptionBudget. Use this on clusters that reject `maxUnavailable: 0`, such as AKS during an upgrade. Defaults to true."
                       type: boolean
+                terminationGracePeriod:
+                  description: Time between SIGTERM and SIGKILL when a task or a workflow step is stopped, times out, or outlasts a drain. Must be from 2s to 10m. Defaults to 2s.
+                  type: string
+                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                  maxLength: 32
                 drain:
                   description: How Pods are drained when they are replaced.
                   type: object

@@ -453,6 +453,11 @@ export const RuntimeSpec = Type.Object(
     ),
     rollout: Type.Optional(Rollout),
     disruptionBudget: Type.Optional(DisruptionBudget),
+    terminationGracePeriod: Type.Optional(
+      Duration(
+        "Time between SIGTERM and SIGKILL when a task or a workflow step is stopped, times out, or outlasts a drain. Must be from 2s to 10m. Defaults to 2s.",
+      ),
+    ),
     drain: Type.Optional(
       Type.Object(
         {

@@ -134,7 +134,7 @@ const verifiedUser = (what: string) =>
 const cleanupTimes = (event: string) => ({
   stopTime: Type.Optional(
     Time(
-      `Time at which ${event}, plus the duration of later suspensions. Cleanup steps have five minutes from this time.`,
+      `Time at which ${event}, plus the duration of later suspensions. Cleanup steps have five minutes from this time, plus their timeouts.`,
     ),
   ),
   pauseTime: Type.Optional(Time("Time since which a suspension has paused the time for cleanup.")),

@@ -52,7 +52,7 @@ const refused: readonly {
     field: "terminationGracePeriodSeconds",
     when: (value) => value !== undefined,
     message: "the grace period is derived from the drain timeout",
-    advice: "Set spec.drain.timeout instead.",
+    advice: "Set spec.drain.timeout or spec.terminationGracePeriod instead.",
   },
 ];
 

@@ -222,6 +222,8 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
     refused: ["spec.capacity.resources.runs"],
   },
   "no time to drain": { object: runtime({ drain: { timeout: "0s" } }), refused: [] },
+  "the longest time to exit": { object: runtime({ terminationGracePeriod: "10m" }), refused: [] },
+  "an hour to exit": { object: runtime({ terminationGracePeriod: "1h" }), refused: ["spec.terminationGracePeriod"] },
   "days to drain": { object: runtime({ drain: { timeout: "48h" } }), refused: ["spec.drain.timeout"] },
   "an idle timeout below one second": {
     object: runtime({ autoscaling: { maxReplicas: 1, idleTimeout: "10ms" } }),

@@ -1,3 +1,4 @@
+import { gracePeriodBounds } from "../grace-period.ts";
 import type { Runtime } from "../kinds/runtime.ts";
 import { group } from "../labels.ts";
 import { isReservedVolume, reservedMount } from "../pod-layout.ts";
@@ -30,6 +31,7 @@ const maxDrainMs = 24 * 3_600_000;
 const idleBounds = { minMs: 1000, maxMs: 24 * 3_600_000 };
 
 export const runtimeDurations: Rule<Runtime> = ({ spec }) => [
+  ...checkDuration("spec.terminationGracePeriod", spec.terminationGracePeriod, gracePeriodBounds),
   ...checkDuration("spec.drain.timeout", spec.drain?.timeout, { minMs: 0, maxMs: maxDrainMs }),
   ...checkDuration("spec.rollout.waitTimeout", spec.rollout?.waitTimeout, { minMs: 0, maxMs: 7 * maxDrainMs }),
   ...checkDuration("spec.autoscaling.idleTimeout", spec.autoscaling?.idleTimeout, idleBounds),

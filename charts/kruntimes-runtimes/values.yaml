@@ -150,6 +150,8 @@ runtimes:
       annotations: {}
     # How long a Pod can continue its work when it is being deleted or its node is being drained.
     drainTimeout: 5m
+    # The time between SIGTERM and SIGKILL for a task or step that is stopped, up to 10m. If empty, it is 2s.
+    terminationGracePeriod: ""
     # A NetworkPolicy that blocks outgoing traffic from the Pods, except to the destinations that you list. If you list nothing,
     # outgoing traffic is not restricted.
     egress:

@@ -1,3 +1,4 @@
+import { longestGracePeriod } from "#api/grace-period.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
 import { describeEnd, hasEnded, isEvicted, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
@@ -68,8 +69,8 @@ function silent(seen: Seen & ReconcileTime, status: RunFields): Lost | undefined
 }
 
 /** Returns when the agent must have reported a result or an endpoint. */
-function silenceDeadline({ run, runningSince }: Seen, status: RunFields): number | undefined {
+function silenceDeadline({ run, pod, runningSince }: Seen, status: RunFields): number | undefined {
   const timeout = timeoutOf(run.spec);
   if (status.endpoint !== undefined || runningSince === undefined || timeout === undefined) return undefined;
-  return runningSince + timeout + silenceMs;
+  return runningSince + timeout + longestGracePeriod([pod]) + silenceMs;
 }

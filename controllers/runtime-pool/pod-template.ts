@@ -1,4 +1,5 @@
 import { agentVersions } from "#api/agent-version.ts";
+import { gracePeriodOf } from "#api/grace-period.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { podContainers, podPaths, podPorts, podVolumes, referencePaths } from "#api/pod-layout.ts";
@@ -46,6 +47,12 @@ const graceAfterDrainMs = 30_000;
 const socket = `${podPaths.socket}/executor.sock`;
 const logSpool = "/log-spool";
 
+const shutdownMs = ({ spec }: Runtime): number => drainTimeoutOf(spec) + (gracePeriodOf(spec) ?? 0) + graceAfterDrainMs;
+
+/** The agent stops single Runs, and the executor stops the Runs that outlast a drain. */
+const gracePeriodArgs = ({ spec }: Runtime): string[] =>
+  spec.terminationGracePeriod === undefined ? [] : [`--grace-period=${spec.terminationGracePeriod}`];
+
 const keepsLogs = ({ spec }: Runtime) => logBudgetOf(spec) > 0;
 
 /**
@@ -53,7 +60,7 @@ const keepsLogs = ({ spec }: Runtime) => logBudgetOf(spec) > 0;
  * container, and adds the agent as a native sidecar.
  */
 export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTemplateSpec {
-  const { template, confinement = "Disabled" } = runtime.spec;
+  const { template, terminationGracePeriod, confinement = "Disabled" } = runtime.spec;
   const { cluster } = settings;
   const user = template.spec as PodTemplateSpec["spec"];
   const metadata = (template.metadata ?? {}) as NonNullable<PodTemplateSpec["metadata"]>;
@@ -80,6 +87,7 @@ export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTempla
         ...podAnnotations(runtime, allButAgent),
         ...metadata.annotations,
         ...storeAccess(runtime.spec.artifactStore)?.annotations?.(allButAgent),
+        ...(terminationGracePeriod && { [annotations.gracePeriod]: terminationGracePeriod }),
         [annotations.agentVersion]: String(agentVersions.current),
         ...(settings.hasArchive && { [annotations.archiveAware]: "true" }),
         [annotations.capacity]: stableJson(capacityOf(runtime.spec) ?? {}),
@@ -89,7 +97,7 @@ export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTempla
       ...user,
       automountServiceAccountToken: false,
       ...(cluster && { serviceAccountName: identityName(runtime.metadata.name), ...pullSecrets(user, cluster) }),
-      terminationGracePeriodSeconds: Math.ceil((drainTimeoutOf(runtime.spec) + graceAfterDrainMs) / 1000),
+      terminationGracePeriodSeconds: Math.ceil(shutdownMs(runtime) / 1000),
       securityContext: {
         runAsNonRoot: true,
         runAsUser: defaultUser,
@@ -137,6 +145,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
       `--workspace-root=${podPaths.workspace}`,
       `--capacity=${stableJson(capacityOf(runtime.spec) ?? {})}`,
       `--drain-timeout=${drainTimeoutOf(runtime.spec)}ms`,
+      ...gracePeriodArgs(runtime),
       `--cluster-uid=${settings.clusterUid}`,
       ...(store === undefined
         ? []
@@ -200,6 +209,7 @@ function server(runtime: Runtime, container: Container, cluster: ClusterSettings
       ...(command === undefined
         ? [`--interpreter=${interpreter ?? "bash"}`]
         : command.map((arg) => `--command=${arg}`)),
+      ...gracePeriodArgs(runtime),
       ...limitArgs(runtime.spec, cluster),
       ...(confinement === "Disabled" ? [] : [`--confinement=${confinement}`, `--workspace-root=${podPaths.workspace}`]),
     ],

@@ -19,6 +19,7 @@ import { jsonEqual } from "#util/json.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { localTime, nextTime } from "#workflows/schedule.ts";
 import { type Entry, firstOpenTime } from "#workflows/scheduled-run.ts";
+import { cleanupWaitMs } from "./cleanup-wait.ts";
 import { buildRun, type Decision, decide } from "./decide.ts";
 import { observeSchedules } from "./observed.ts";
 import { progressStatus, scheduleStatus } from "./status.ts";
@@ -89,7 +90,7 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
 
   /** Like {@link decide}, but keeps the runs that the archive still needs. */
   function plan(entry: Entry, runs: readonly WorkflowRun[], now: number): Decision {
-    const decision = decide(entry, runs, now);
+    const decision = decide(entry, runs, now, () => cleanupWaitMs(informers, entry.workflow));
     const remove = decision.remove.filter((run) => !isHeld(deps, informers, run));
     return { ...decision, remove, isWaiting: decision.isWaiting || remove.length < decision.remove.length };
   }

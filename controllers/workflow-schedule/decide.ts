@@ -21,9 +21,6 @@ import {
   runSpec,
 } from "#workflows/scheduled-run.ts";
 
-/** How long a new run waits for the cleanup of a replaced run. A cleanup that hangs must not block the schedule. */
-const maxCleanupWaitMs = 300_000;
-
 /** The API server can commit a create request this long after it was sent. That would recreate a run that was deleted. */
 const minLifetimeMs = 60_000;
 
@@ -38,8 +35,11 @@ export interface Decision {
   readonly isWaiting: boolean;
 }
 
-/** @param runs all runs of the Workflow */
-export function decide(entry: Entry, runs: readonly WorkflowRun[], now: number): Decision {
+/**
+ * @param runs all runs of the Workflow
+ * @param cleanupWaitMs returns how long a new run waits for a replaced run
+ */
+export function decide(entry: Entry, runs: readonly WorkflowRun[], now: number, cleanupWaitMs: () => number): Decision {
   const own = runs.filter((run) => belongsTo(entry.status, run));
   const time = pendingTime(entry, own, now);
   const name = time === undefined ? undefined : runName(entry, time);
@@ -47,7 +47,9 @@ export function decide(entry: Entry, runs: readonly WorkflowRun[], now: number):
   const remove = expired.filter((run) => !isEvidence(entry, time, run) && now >= createdAt(run) + minLifetimeMs);
   const decision = { stop: [], remove, isWaiting: remove.length < expired.length };
   if (time === undefined) return decision;
-  const blocking = own.some((run) => run.metadata.name === name) ? [] : blockingRuns(entry.spec, own, now);
+  const blocking = own.some((run) => run.metadata.name === name)
+    ? []
+    : blockingRuns(entry.spec, own, now, cleanupWaitMs);
   if (blocking.length === 0) return { ...decision, start: time };
   const replaces = entry.spec.concurrencyPolicy === "Replace";
   return { stop: blocking.filter((run) => replaces && replacedAt(run) === undefined), remove, isWaiting: true };
@@ -105,6 +107,7 @@ function blockingRuns(
   { concurrencyPolicy = "Allow" }: Schedule,
   own: readonly WorkflowRun[],
   now: number,
+  cleanupWaitMs: () => number,
 ): WorkflowRun[] {
   const active = own.filter((run) => !hasEnded(run.status?.phase));
   switch (concurrencyPolicy) {
@@ -113,7 +116,7 @@ function blockingRuns(
     case "Forbid":
       return active;
     case "Replace":
-      return active.filter((run) => now < (replacedAt(run) ?? now) + maxCleanupWaitMs);
+      return active.filter((run) => now < (replacedAt(run) ?? now) + cleanupWaitMs());
   }
 }
 

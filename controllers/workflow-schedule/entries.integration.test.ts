@@ -1,9 +1,10 @@
 import { expect, onTestFinished, test } from "vitest";
-import { labels } from "#api/labels.ts";
+import { annotations, labels } from "#api/labels.ts";
 import { scheduledRunName } from "#api/names.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
+import { pods } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { hash8 } from "#util/hash.ts";
 import { timestamp } from "#util/time.ts";
@@ -98,6 +99,19 @@ test("a long cleanup delays the new run by five minutes, and continues", async (
   expect(await runsAt(410)).toBe("a1 Stopping");
   expect(await runsAt(440)).toBe("a1 Stopping, a2 Running");
   expect(await runsAt(530)).toBe("a2 Running");
+});
+
+test("the new run also waits for the timeouts of the cleanup, and for the grace period", async () => {
+  const { plane, start, runsAt } = await createWorkflow([at("1,2", "a", replace)], { cleanupSeconds: 900 });
+  const last = { ...lasts(1), needs: ["cleanup"], if: "always()", timeout: "2m" };
+  await plane.client.of(workflows).patch(metadata, { spec: { jobs: { last } } });
+  await plane.create(pods, {
+    metadata: { ...metadata, labels: { [labels.runtime]: "bash" }, annotations: { [annotations.gracePeriod]: "1m" } },
+    spec: { containers: [{ name: "runtime", image: "x" }] },
+  });
+  await start();
+  expect(await runsAt(590)).toBe("a1 Stopping");
+  expect(await runsAt(620)).toBe("a1 Stopping, a2 Running");
 });
 
 test("a Retry of a replaced run is not stopped again", async () => {

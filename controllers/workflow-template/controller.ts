@@ -3,6 +3,7 @@ import type { Action, ActionStatus, ObservedSchedule, Workflow, WorkflowStatus }
 import { withStalled } from "#api/kstatus.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { actions, workflows } from "#api/resources.ts";
+import { cachedTemplates } from "#controllers/cached-templates.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { observeSchedules, scheduleEditTime } from "#controllers/workflow-schedule/observed.ts";
 import { type Controller, createController } from "#kube/controller.ts";
@@ -16,7 +17,6 @@ import { jsonEqual } from "#util/json.ts";
 import type { Work } from "#util/work.ts";
 import { compilingAction, compilingWorkflow } from "#workflows/compile-workflow.ts";
 import { type FieldError, formatErrors } from "#workflows/field-error.ts";
-import type { Templates } from "#workflows/plan.ts";
 
 /** The result of compiling one template, as reported in the Valid condition. */
 export type Verdict = { readonly ok: true } | { readonly ok: false; readonly errors: readonly FieldError[] };
@@ -85,13 +85,6 @@ export function createWorkflowTemplate(deps: ControllerDeps, informers: Informer
     return users;
   }
 
-  function templatesOf(namespace: string | undefined): Templates {
-    return {
-      workflow: (name) => informers.workflows.get(`${namespace}/${name}`)?.spec,
-      action: (name) => informers.actions.get(`${namespace}/${name}`)?.spec,
-    };
-  }
-
   async function reconcile(key: string): Promise<Outcome> {
     const [kind, ...rest] = key.split("/");
     const name = rest.join("/");
@@ -103,7 +96,8 @@ export function createWorkflowTemplate(deps: ControllerDeps, informers: Informer
         workflows,
         informers.workflows,
         workflow,
-        ({ metadata, spec }) => compilingWorkflow(spec, { path: "spec", templates: templatesOf(metadata.namespace) }),
+        ({ metadata, spec }) =>
+          compilingWorkflow(spec, { path: "spec", templates: cachedTemplates(informers, metadata.namespace) }),
         schedules,
       );
     }

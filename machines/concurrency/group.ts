@@ -15,6 +15,8 @@ export interface PreviousWork {
   readonly workspaces?: readonly { readonly name: string; readonly isDeleted: boolean; readonly hasOwner: boolean }[];
   /** The time since an unfinished Run in the group was deleted, or may have been deleted unnoticed. */
   readonly sinceRunDeletedMs?: number;
+  /** The `terminationGracePeriod` of that Run's Pod, if it has one. */
+  readonly gracePeriodMs?: number;
 }
 
 /** A concurrency group, as one member sees it. */
@@ -74,16 +76,17 @@ export function successorIn(group: GroupFacts): GroupMember | undefined {
   );
 }
 
-/** A deleted Run cannot report that its program has exited. The agent kills the program 2 seconds after it sees the deletion. */
+/** A deleted Run cannot report that its program has exited. By default, the agent kills the program 2 seconds after it sees the deletion. */
 export const exitMs = 10_000;
 
 /** Names the work of a previous member that may still be executing. */
 export function leftoverIn({
   unfinished = [],
   workspaces = [],
-  sinceRunDeletedMs = exitMs,
+  sinceRunDeletedMs = Infinity,
+  gracePeriodMs = 0,
 }: PreviousWork): string | undefined {
   // An agent releases a deleted workspace only after all of its programs have exited.
   const workspace = workspaces.find(({ isDeleted, hasOwner }) => isDeleted || !hasOwner);
-  return unfinished[0] ?? workspace?.name ?? (sinceRunDeletedMs < exitMs ? "the programs" : undefined);
+  return unfinished[0] ?? workspace?.name ?? (sinceRunDeletedMs < exitMs + gracePeriodMs ? "the programs" : undefined);
 }

@@ -1,5 +1,5 @@
 import { write } from "../lib/write.ts";
-import { cleanupMs } from "../work/cleanup.ts";
+import { type CleanupClock, isOutOfCleanupTime } from "../work/cleanup.ts";
 import { facts, type IfResult, type Update, type Why } from "../work/start.ts";
 import * as updates from "./status.ts";
 
@@ -8,12 +8,12 @@ export interface StopRequest {
   readonly message: string;
 }
 
-export interface CancelFacts extends StopRequest, Partial<Pick<IfResult, "checksStatus" | "value">> {
+export interface CancelFacts extends StopRequest, CleanupClock, Partial<Pick<IfResult, "checksStatus" | "value">> {
   /** The request allows cleanup jobs, so the job's `if` is reported too. */
   readonly allowsCleanup?: boolean;
   /** The job's dependencies have finished, and its `if` would be true if the run were not stopping. */
   readonly trueWithoutStop?: boolean;
-  /** If the run has timed out, the milliseconds since then, or since the job's last dependency finished. */
+  /** If the run has timed out, the milliseconds since then, since the job's last dependency finished, or since a job with a timeout started. */
   readonly cleanupUsedMs?: number;
   /** A second request, from the job's matrix or concurrency group. It also applies to cleanup jobs. */
   readonly otherRequest?: StopRequest;
@@ -25,7 +25,7 @@ type Stop = Update<updates.JobFields, Why<updates.JobCancelReason>>;
 /** Returns the request that applies to a waiting job. The value of `if` counts only once the dependencies have finished. */
 function requestWhileWaiting(event: CancelFacts): StopRequest | undefined {
   const isExcludedByStop = event.trueWithoutStop && event.value === false;
-  const hasTime = (event.cleanupUsedMs ?? 0) < cleanupMs;
+  const hasTime = !isOutOfCleanupTime(event);
   return event.allowsCleanup && event.checksStatus && !isExcludedByStop && hasTime ? event.otherRequest : event;
 }
 

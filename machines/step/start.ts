@@ -1,7 +1,7 @@
 /** Decides whether the next step of a job or an Action waits, is skipped or starts. */
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { write } from "../lib/write.ts";
-import { type CleanupFacts, isCleaningUp } from "../work/cleanup.ts";
+import { type CleanupFacts, isCleanupAllowed, isPastCleanupDeadline } from "../work/cleanup.ts";
 import { facts, type IfResult, ifGuards } from "../work/start.ts";
 import * as updates from "./status.ts";
 
@@ -23,7 +23,7 @@ export type StepStartEvent =
   { type: "TURN_SEEN" } & StepStartFacts;
 
 const isExcludedFromCleanup = ({ stopping, checksStatus, isGate }: StepStartFacts): boolean =>
-  stopping.length > 0 && (!checksStatus || isGate);
+  stopping.length > 0 && (!checksStatus || isGate || isPastCleanupDeadline({ stopping }));
 
 export const stepStartGuards = {
   ...ifGuards,
@@ -33,10 +33,10 @@ export const stepStartGuards = {
    */
   jobIsHeldOrEnding: (_: unknown, event: StepStartFacts) =>
     (event.job.phase !== "Running" && event.job.phase !== "Stopping") ||
-    (event.stopping.length > 0 && !isCleaningUp(event)) ||
+    (event.stopping.length > 0 && !isCleanupAllowed(event)) ||
     event.isSuspended ||
     (event.isAboutToEnd && (event.value === true || event.hasLaterWork === true) && !isExcludedFromCleanup(event)),
-  /** The job is stopping, and the step is a gate or its `if` has no status function. */
+  /** The job is stopping, and the step is a gate, its `if` has no status function, or its time for cleanup has run out. */
   isExcludedFromCleanup: (_: unknown, event: StepStartFacts) => isExcludedFromCleanup(event),
   /** An earlier step did not succeed, and `if` has no status function. */
   anEarlierStepFailed: (_: unknown, { failedStep, checksStatus }: StepStartFacts) =>
@@ -62,7 +62,7 @@ export const awaitsStart = [
     guard: { type: "isExcludedFromCleanup", params: facts<StepStartFacts> },
     target: "Skipped",
     actions: write(skipWithJob),
-    description: "The job is stopping, and this is not a cleanup step.",
+    description: "The job is stopping, and this is not a cleanup step or has no time left.",
     meta: { writer: "controller", reason: updates.skipReasons },
   },
   {

@@ -4,14 +4,23 @@ import { parseTime, timestamp } from "#util/time.ts";
 import { write } from "../lib/write.ts";
 import { facts } from "./start.ts";
 
-/** How long cleanup may take, in milliseconds. GitHub allows the same time. */
+/** How long cleanup without a `timeout` may take, in milliseconds. GitHub allows the same time. */
 export const cleanupMs = 300_000;
+
+export interface CleanupClock {
+  readonly cleanupUsedMs?: number;
+  /** The time that explicit timeouts and the Runtime's grace period add to the five minutes. */
+  readonly extraCleanupMs?: number;
+}
+
+export const isOutOfCleanupTime = ({ cleanupUsedMs = 0, extraCleanupMs = 0 }: CleanupClock): boolean =>
+  cleanupUsedMs >= cleanupMs + extraCleanupMs;
 
 type CleanupTimes = Pick<JobStatus, "stopTime" | "pauseTime">;
 type GuardArgs = { readonly context: { readonly status: CleanupTimes } };
 
 /** The facts about a stopping job, or about a stopping step that uses an Action. */
-export interface StoppingParent {
+export interface StoppingParent extends CleanupClock {
   /** The time since `stopTime`, without suspensions. Absent if the parent stopped for a reason that allows no cleanup. */
   readonly cleanupUsedMs?: number;
   readonly steps: readonly StepPhase[];
@@ -24,8 +33,7 @@ export interface CleanupFacts {
   readonly stopping?: readonly StoppingParent[];
 }
 
-export const isPastCleanupDeadline = ({ stopping = [] }: CleanupFacts): boolean =>
-  stopping.some(({ cleanupUsedMs = 0 }) => cleanupUsedMs >= cleanupMs);
+export const isPastCleanupDeadline = ({ stopping = [] }: CleanupFacts): boolean => stopping.some(isOutOfCleanupTime);
 
 /** Cleanup is possible only after a step has started, and only while the job's files exist. */
 const allowsCleanup = ({ cleanupUsedMs, steps, hasFiles, isTerminating }: StoppingParent): boolean =>

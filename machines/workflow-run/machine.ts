@@ -261,7 +261,7 @@ const statechart = base.createStateConfig({
               target: "Stopping",
               actions: write(updates.timeOut),
               description:
-                "The run exceeded spec.timeout. Running jobs are asked to stop, cleanup jobs get five minutes, and the other jobs are skipped.",
+                "The run exceeded spec.timeout. Running jobs are asked to stop, cleanup jobs get their timeouts or five minutes, and the other jobs are skipped.",
               meta: { writer: "controller", reason: "TimedOut" },
             },
             STOP: {
@@ -332,7 +332,7 @@ const statechart = base.createStateConfig({
               guard: "hasUnlimitedCleanup",
               actions: write(updates.timeOut),
               description:
-                "The run was stopped, and its cleanup jobs exceeded spec.timeout. They get five more minutes.",
+                "The run was stopped, and its cleanup jobs exceeded spec.timeout. They get their timeouts or five more minutes.",
               meta: { writer: "controller", reason: "TimedOut" },
             },
             STOP: {

@@ -344,7 +344,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   /** Stops an execution whose Run was deleted or reassigned while the agent was down. */
   async function endStray(id: { runUid: string; attempt: number }): Promise<void> {
     try {
-      await killAttempt(deps, id, "cancelled", life.signal);
+      await killAttempt(deps, id, "cancelled", life.signal, deps.gracePeriodMs);
       await new ExecutorCalls(deps, life.signal).forget(id);
     } catch (error) {
       if (!life.signal.aborted)

@@ -71,6 +71,8 @@ export interface AgentDeps extends KubeDeps {
   readonly artifactLimits: ArtifactLimits;
   /** Milliseconds between two sweeps of the store; see `sweeper.ts`. */
   readonly sweepIntervalMs: number;
+  /** Replaces {@link killGraceMs} for tasks. */
+  readonly gracePeriodMs?: number | undefined;
   readonly hasArchive?: boolean | undefined;
   /** Absent if the agent has no private directory that survives a restart. */
   readonly collections?: Collections;

@@ -27,6 +27,7 @@ export interface AgentFlags {
   readonly socket: string;
   readonly workspaceRoot: string;
   readonly drainMs: number;
+  readonly gracePeriodMs: number | undefined;
   readonly sweepIntervalMs: number;
   /** The installation has an archive, which the sweep must consult. */
   readonly hasArchive?: true;
@@ -66,6 +67,7 @@ const flagNames = [
   "workspace-root",
   "capacity",
   "drain-timeout",
+  "grace-period",
   "sweep-interval",
   "archive",
   "cluster-uid",
@@ -94,6 +96,7 @@ export function parseFlags(args: readonly string[], env: Environment): AgentFlag
     socket: flag("socket"),
     workspaceRoot: flag("workspace-root"),
     drainMs: duration("drain-timeout", values["drain-timeout"]) ?? defaultDrainMs,
+    gracePeriodMs: duration("grace-period", values["grace-period"]),
     sweepIntervalMs: duration("sweep-interval", values["sweep-interval"]) ?? defaultSweepIntervalMs,
     ...(choiceFlag("agent", "archive", values.archive ?? "false", ["true", "false"]) === "true" && {
       hasArchive: true,

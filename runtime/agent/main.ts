@@ -10,6 +10,7 @@ import type { EarlyPort } from "#process/early-port.ts";
 import { type ServeOptions, serveHttp } from "#process/http-server.ts";
 import { probeRoutes } from "#process/probes.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
+import type { ExecutorClient } from "#runtime/executor-client.ts";
 import { directChannel } from "#runtime/link/direct-channel.ts";
 import { grpcChannel } from "#runtime/link/grpc-channel.ts";
 import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
@@ -28,7 +29,7 @@ import { collectionMarks } from "./artifacts/collection-marks.ts";
 import { oneRun } from "./attempts/one-run.ts";
 import { CacheKeeper } from "./caches/cache-keeper.ts";
 import { createDrain } from "./drain.ts";
-import { parseFlags } from "./flags.ts";
+import { type AgentFlags, parseFlags } from "./flags.ts";
 import { maxAnswerBytes } from "./functions/create.ts";
 import { listenForWorkers } from "./functions/worker-port.ts";
 import { TokenIssuer } from "./identity/token-issuer.ts";
@@ -130,6 +131,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
       logLimits: defaultLogLimits,
       artifactLimits: defaultArtifactLimits,
       sweepIntervalMs: flags.sweepIntervalMs,
+      gracePeriodMs: flags.gracePeriodMs,
       hasArchive: flags.hasArchive,
       // As with clones, the directory is only private on Kubernetes.
       ...(flags.port !== undefined && {
@@ -139,12 +141,25 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
     (ready) => process.send?.({ ready }),
   );
   if (flags.port === undefined) {
-    process.once("SIGTERM", () => void agent.drain(flags.drainMs).then(() => process.exit(0)));
+    process.once("SIGTERM", () => void drainLocalPod(agent, executor, flags).finally(() => process.exit(0)));
   } else {
     await serveKubelet(agent, { ...ports, self: flags.self, storeErrors }, flags.drainMs, { port: flags.port, early });
   }
   await agent.start();
   void reportConfinement({ ...ports, executor, self: flags.self });
+}
+
+/** A local cluster kills all processes of a Pod when its agent exits, so the agent first gives them their grace period. */
+async function drainLocalPod(
+  agent: Agent,
+  executor: ExecutorClient,
+  { drainMs, gracePeriodMs }: AgentFlags,
+): Promise<void> {
+  await agent.drain(drainMs);
+  if (gracePeriodMs === undefined) return;
+  agent.stop();
+  const executions = await executor.list();
+  await Promise.all(executions.map((execution) => executor.cancel(execution, gracePeriodMs)));
 }
 
 /**

@@ -5,6 +5,7 @@ import { confinementModes } from "#api/confinement.ts";
 import type { LimitAmounts, StorageBudget } from "#api/limits.ts";
 import { type ExecutorOptions, runExecutor } from "#runtime/executor/main.ts";
 import { containerEnvironment } from "#runtime/injector/kept-variables.ts";
+import { parseDuration } from "#util/duration.ts";
 
 const interpreters = ["bash", "python", "node"] as const;
 
@@ -27,6 +28,7 @@ export function parseFlags(args: readonly string[]): ExecutorOptions {
       command: { type: "string", multiple: true },
       "default-limits": { type: "string" },
       storage: { type: "string", multiple: true },
+      "grace-period": { type: "string" },
       confinement: { type: "string" },
       "workspace-root": { type: "string" },
     },
@@ -41,6 +43,7 @@ export function parseFlags(args: readonly string[]): ExecutorOptions {
     socketPath,
     ...(limits && { defaultLimits: JSON.parse(limits) as LimitAmounts }),
     ...(storage && { storage: { budgets: storage.map((text) => JSON.parse(text) as StorageBudget) } }),
+    ...parseGracePeriod(values["grace-period"]),
     ...parseConfinement(values.confinement, values["workspace-root"]),
   };
   if (command !== undefined) return { ...common, command };
@@ -50,6 +53,14 @@ export function parseFlags(args: readonly string[]): ExecutorOptions {
     throw new Error(`kruntimes executor: ${given}; supported interpreters: ${interpreters.join(", ")}`);
   }
   return { ...common, interpreter };
+}
+
+function parseGracePeriod(text?: string): Pick<ExecutorOptions, "gracePeriodMs"> {
+  if (text === undefined) return {};
+  const gracePeriodMs = parseDuration(text);
+  if (gracePeriodMs === undefined)
+    throw new Error(`kruntimes executor: invalid --grace-period=${text}; use a value such as 30s`);
+  return { gracePeriodMs };
 }
 
 function parseConfinement(name?: string, workspaceRoot?: string): Pick<ExecutorOptions, "confinement"> {

@@ -36,6 +36,8 @@ export type ExecutorOptions = {
   /** Whether to serve on an abstract socket too. Default: only where the agent needs it, which is under gVisor. */
   readonly abstractSocket?: boolean;
   readonly confinement?: ConfinementOptions;
+  /** The time between SIGTERM and SIGKILL for executions when {@link runExecutor} is terminated. */
+  readonly gracePeriodMs?: number;
   readonly defaultLimits?: LimitAmounts;
   /** The storage to keep from filling up. `root` is the path of the workspace volume, by default `/workspace`. */
   readonly storage?: { readonly budgets: readonly StorageBudget[]; readonly root?: string };
@@ -64,7 +66,7 @@ export interface RunningExecutor {
 
 /** How long watchers get to take the last events of a stopping executor. */
 const goodbyeMs = 1000;
-/** The grace period for executions when the executor itself is terminated. */
+/** The default grace period for executions when the executor itself is terminated. */
 const stopGraceMs = 2000;
 
 /** The local cluster deletes the files with this prefix when the Pod ends. */
@@ -205,7 +207,7 @@ export async function runExecutor(options: ExecutorOptions): Promise<void> {
   });
   const executor = await startExecutor({ watchdogMs: defaultWatchdogMs, ...options });
   process.exitCode = await Promise.race([signalled, abandoned(options.socketPath, starter)]);
-  await executor.stop(stopGraceMs);
+  await executor.stop(options.gracePeriodMs ?? stopGraceMs);
 }
 
 /** Resolves with an exit code when no process is left that could stop the executor. Node.js has no event for a parent's exit. */

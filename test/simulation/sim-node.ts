@@ -162,6 +162,7 @@ export class SimNode {
         logLimits: defaultLogLimits,
         artifactLimits: defaultArtifactLimits,
         sweepIntervalMs: flags.sweepIntervalMs,
+        gracePeriodMs: flags.gracePeriodMs,
         hasArchive: flags.hasArchive,
       },
       (ready) => {

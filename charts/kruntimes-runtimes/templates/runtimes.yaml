@@ -73,6 +73,9 @@ spec:
   configMaps:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+  {{- with $runtime.terminationGracePeriod }}
+  terminationGracePeriod: {{ . }}
+  {{- end }}
   {{- with $runtime.drainTimeout }}
   drain: { timeout: {{ . }} }
   {{- end }}

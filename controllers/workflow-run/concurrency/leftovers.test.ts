@@ -1,9 +1,10 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
-import { annotations } from "#api/labels.ts";
+import { annotations, labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { createBatchController } from "#controllers/batch/controller.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
+import { pods } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { job, namespace } from "#test/support/action-world.ts";
 
@@ -72,6 +73,22 @@ test.each([false, true])("the program of a deleted Run gets time to exit (restar
   await client.of(runs).delete(run.metadata);
   if (restarts) await start();
   expect(await nextAfter(9000)).toMatchObject({ phase: "Pending" });
+  expect(await nextAfter(1100)).toMatchObject({ phase: "InProgress" });
+});
+
+test.each([false, true])("the group also waits for the grace period of the Pod (restart: %s)", async (restarts) => {
+  const { plane, client, run, start, nextAfter } = await setUp(script);
+  const pod = await plane.create(pods, {
+    metadata: { ...named("p"), labels: { [labels.runtime]: "bash" }, annotations: { [annotations.gracePeriod]: "1m" } },
+    spec: { containers: [{ name: "runtime", image: "x" }] },
+  });
+  const status = { phase: "Scheduled", assignedPod: "p", assignedPodUID: pod.metadata.uid } as const;
+  await client.of(runs).update({ ...run, status }, "status");
+  await plane.elapse(100);
+  if (restarts) plane.stopControllers();
+  await client.of(runs).delete(run.metadata);
+  if (restarts) await start();
+  expect(await nextAfter(69_000)).toMatchObject({ phase: "Pending" });
   expect(await nextAfter(1100)).toMatchObject({ phase: "InProgress" });
 });
 

@@ -1,5 +1,6 @@
 /** Finds work that can still be executing after its run or job has left a concurrency group, usually because of a deletion. */
 
+import { longestGracePeriod } from "#api/grace-period.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { isTerminal } from "#api/runs.ts";
 import { executionGroups, type Informers } from "#controllers/informers.ts";
@@ -11,6 +12,17 @@ import { parseTime } from "#util/time.ts";
 import { familyOf } from "../run/family.ts";
 import { groupKeyOf, type Member, memberAbove } from "./members.ts";
 
+/** The deletion of an unfinished Run. */
+interface Deletion {
+  readonly time: number;
+  readonly gracePeriodMs: number;
+}
+
+const exitTimeOf = ({ time, gracePeriodMs }: Deletion): number => time + exitMs + gracePeriodMs;
+
+const lastToExit = (first: Deletion, second = first): Deletion =>
+  exitTimeOf(second) > exitTimeOf(first) ? second : first;
+
 /**
  * Returns a function that reports the work in a group to its next member, except for the work of the group's `holders`.
  *
@@ -21,11 +33,11 @@ export function watchLeftovers(
   clock: Clock,
   onEnd: (key: string) => void,
 ): (next: Member, holders: readonly Member[], time: ReconcileTime) => PreviousWork {
-  const { runs, batches, workflowRuns, workspaces } = informers;
+  const { runs, batches, workflowRuns, workspaces, pods } = informers;
   const family = familyOf(informers);
   const startedAt = clock.now();
-  /** When an unfinished Run was last deleted, by the key of its group. */
-  const deletedAt = new Map<string, number>();
+  /** The deletion whose program can exit last, by the key of its group. */
+  const deletions = new Map<string, Deletion>();
 
   function watch<T extends KubeObject>(informer: Informer<T>, keysOf: (object: T) => string[]): void {
     informer.onChange((old, next) => {
@@ -36,8 +48,10 @@ export function watchLeftovers(
   runs.onChange((old, next) => {
     const isDeleted = next === undefined || next.metadata.deletionTimestamp !== undefined;
     if (old === undefined || !isDeleted || isTerminal(next?.status?.phase)) return;
-    for (const [key, time] of deletedAt) if (time + exitMs <= clock.now()) deletedAt.delete(key);
-    for (const key of executionGroups.run(old)) deletedAt.set(key, clock.now());
+    for (const [key, earlier] of deletions) if (exitTimeOf(earlier) <= clock.now()) deletions.delete(key);
+    const pod = pods.get(`${old.metadata.namespace}/${old.status?.assignedPod}`);
+    const deletion = { time: clock.now(), gracePeriodMs: longestGracePeriod([pod]) };
+    for (const key of executionGroups.run(old)) deletions.set(key, lastToExit(deletion, deletions.get(key)));
   });
   watch(runs, executionGroups.run);
   watch(batches, executionGroups.batch);
@@ -50,12 +64,19 @@ export function watchLeftovers(
     return batch?.metadata.uid === owner?.uid ? batch : undefined;
   }
 
+  function deletionBefore(next: Member): Deletion | undefined {
+    const known = deletions.get(groupKeyOf(next));
+    if ((parseTime(next.joinTime) ?? 0) >= startedAt) return known;
+    // This process does not know which Runs were deleted just before it started.
+    const gracePeriodMs = longestGracePeriod(pods.byIndex("namespace", next.run.metadata.namespace ?? ""));
+    return lastToExit({ time: startedAt, gracePeriodMs }, known);
+  }
+
   return (next, holders, { now, hasPassed }) => {
     const isLeftover = (object: KubeObject) => memberAbove(batchOf(object) ?? object, holders, family) === undefined;
     const key = groupKeyOf(next);
-    // This process does not know which Runs were deleted just before it started.
-    const deletion = deletedAt.get(key) ?? ((parseTime(next.joinTime) ?? 0) < startedAt ? startedAt : undefined);
-    if (deletion !== undefined) hasPassed(deletion + exitMs); // sets the timer
+    const deletion = deletionBefore(next);
+    if (deletion !== undefined) hasPassed(exitTimeOf(deletion)); // sets the timer
     return {
       unfinished: Object.entries({ WorkflowRun: workflowRuns, Batch: batches, Run: runs }).flatMap(([kind, cache]) =>
         cache
@@ -73,7 +94,8 @@ export function watchLeftovers(
           hasOwner: family.parentOf(workspace) !== undefined,
         }))
         .sort((a, b) => (a.name < b.name ? -1 : 1)),
-      ...(deletion !== undefined && { sinceRunDeletedMs: now - deletion }),
+      ...(deletion !== undefined && { sinceRunDeletedMs: now - deletion.time }),
+      ...(deletion?.gracePeriodMs && { gracePeriodMs: deletion.gracePeriodMs }),
     };
   };
 }

@@ -6,15 +6,17 @@ import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { type CancelFacts, requestOnceReady, type StopRequest } from "#machines/job/cancel.ts";
 import { newJob } from "#machines/job/machine.ts";
 import { cancelReasons, type RetryFacts } from "#machines/job/status.ts";
-import { cleanupMs } from "#machines/work/cleanup.ts";
+import { type CleanupClock, cleanupMs } from "#machines/work/cleanup.ts";
 import { clip } from "#util/text.ts";
 import { parseTime } from "#util/time.ts";
+import { declaredAttemptMs } from "#workflows/cleanup-time.ts";
 import { chainOf } from "#workflows/plan.ts";
 import { memberOf, progressOfNeeds } from "#workflows/values.ts";
 import { whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateFlag, evaluateIf } from "../conditions.ts";
+import { deadlineOf } from "../run/context.ts";
 import { shortMessage } from "../status/budget.ts";
-import { type JobContext, jobValuesOf, type RunStop } from "./context.ts";
+import { type JobContext, jobTimeoutMs, jobValuesOf, type RunStop } from "./context.ts";
 
 /** @param isAdmitted whether the run holds its concurrency group, which even its cleanup jobs need */
 export function observeRunStop(
@@ -70,13 +72,22 @@ function cleanupFacts(context: JobContext, { timedOutAt }: RunStop): Partial<Can
   return {
     ...(value !== undefined && { value }),
     ...(evaluate(false) && { trueWithoutStop: true }),
-    ...(timedOutAt !== undefined && { cleanupUsedMs: cleanupTimeSince(Math.max(timedOutAt, ...ends), context) }),
+    ...(timedOutAt !== undefined && jobCleanupClock(context, Math.max(timedOutAt, ...ends))),
   };
 }
 
+/** A job that declares its time gets all of that time, however long it has waited behind other work. */
+function jobCleanupClock(context: JobContext, readyAt: number): CleanupClock {
+  const extraCleanupMs = jobTimeoutMs(context) ?? declaredAttemptMs(context.job);
+  if (extraCleanupMs === 0) return { cleanupUsedMs: cleanupTimeSince(readyAt, 0, context) };
+  const startedAt = deadlineOf(context.jobStatus, 0);
+  if (startedAt === undefined) return {};
+  return { extraCleanupMs, cleanupUsedMs: cleanupTimeSince(Math.max(readyAt, startedAt), extraCleanupMs, context) };
+}
+
 /** Returns the time that cleanup has used, and sets a timer for its deadline. */
-export function cleanupTimeSince(start: number, { now, hasPassed }: ReconcileTime): number {
-  hasPassed(start + cleanupMs);
+export function cleanupTimeSince(start: number, extraMs: number, { now, hasPassed }: ReconcileTime): number {
+  hasPassed(start + cleanupMs + extraMs);
   return now - start;
 }
 

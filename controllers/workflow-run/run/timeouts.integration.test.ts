@@ -1,7 +1,7 @@
 /** Cleanup runs after every kind of timeout, for a bounded time. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
-import { actions, workflows } from "#api/resources.ts";
+import { actions, runtimes, workflows } from "#api/resources.ts";
 import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
 
 let world: ActionWorld;
@@ -79,4 +79,64 @@ test.each([false, true])("the timeout bounds the cleanup of a called Workflow (s
   expect(await jobStatus("notify", child)).toMatchObject({ phase: "Running" });
   await world.plane.elapse(minute);
   expect(await jobStatus("notify", child)).toMatchObject({ phase: "Stopping", reason: "TimedOut" });
+});
+
+const always = (name: string, more: Partial<StepSpec> = {}): StepSpec => ({ ...step(name), if: "always()", ...more });
+
+test.each(Object.entries(timedOut))(
+  "in %s, a cleanup step gets its own timeout even after another step has used up the five minutes",
+  async (_, { spec, status, cancel }) => {
+    const steps = [step("work"), always("hang"), always("late"), always("destroy", { timeout: "1h" }), always("last")];
+    const phases = async () => (await status())?.steps?.slice(1).map(({ phase }) => phase);
+    await world.plane.create(actions, { metadata: { name: "locked", namespace }, spec: { steps } });
+    await world.run("ci", { a: { "runs-on": "bash", ...spec, ...("timeout" in spec && { steps }) } });
+    await world.plane.elapse(2 * minute);
+    await cancel("work");
+    await world.plane.elapse(4 * minute + 1000);
+    expect(await phases()).toEqual(["Stopping", "Waiting", "Waiting", "Waiting"]);
+    await cancel("hang");
+    await world.plane.elapse(59 * minute);
+    expect(await phases()).toEqual(["Cancelled", "Skipped", "Running", "Waiting"]);
+    await cancel("destroy");
+    expect((await phases())?.at(-1)).toBe("Running");
+    await world.plane.elapse(minute);
+    expect((await phases())?.at(-1)).toBe("Stopping");
+  },
+);
+
+test.each<[string, JobSpec]>([
+  ["its own timeout", job(["s"], { timeout: "1h" })],
+  [
+    "the timeouts of its steps",
+    { "runs-on": "bash", steps: [{ ...step("s"), timeout: "30m", retry: { attempts: 2 } }] },
+  ],
+  ["the timeout of its called Workflow", { uses: "inner" }],
+])("after the run's timeout, a cleanup job gets %s", async (_, work) => {
+  const spec = { timeout: "1h", jobs: { a: job(["s"]) } };
+  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec });
+  await world.run("ci", { a: gate, destroy: { ...work, needs: ["a"], if: "always()" } }, { timeout: "1m" });
+  await world.plane.elapse(60 * minute);
+  expect(await jobStatus("destroy")).toMatchObject({ phase: "Running" });
+  await world.plane.elapse(7 * minute);
+  expect(await jobStatus("destroy")).toMatchObject({ phase: "Stopping" });
+});
+
+test("a cleanup job with a timeout loses no time while it waits for a slot", async () => {
+  const strategy = { matrix: { n: [1, 2, 3] }, "max-parallel": 1 };
+  await world.run("ci", { a: gate, destroy: { ...notify, strategy, timeout: "10m" } }, { timeout: "1m" });
+  for (const index of [0, 1, 2]) {
+    await world.plane.elapse(9 * minute);
+    await world.finish("ci", `destroy.${index}`, "s");
+  }
+  expect(await jobStatus("destroy")).toMatchObject({ phase: "Succeeded" });
+});
+
+test("a program that uses its grace period takes no time from the cleanup steps", async () => {
+  await world.plane.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { terminationGracePeriod: "10m" } });
+  await world.run("ci", { a: { "runs-on": "bash", steps: [step("work"), always("unlock")] } });
+  await world.ask("ci", "Stop");
+  await world.plane.elapse(10 * minute);
+  await world.finish("ci", "a", "work", "Cancelled");
+  await world.plane.elapse(4 * minute);
+  expect((await jobStatus("a"))?.steps?.[1]).toMatchObject({ phase: "Running" });
 });

@@ -1,25 +1,61 @@
+import { gracePeriodOf } from "#api/grace-period.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { isCancelReason } from "#machines/job/status.ts";
 import { runsAsCleanup, type StepCancelFacts } from "#machines/step/cancel.ts";
 import type { StoppingParent } from "#machines/work/cleanup.ts";
 import { parseTime } from "#util/time.ts";
+import { innerStepsOf, stepCleanupMs } from "#workflows/cleanup-time.ts";
 import type { Progress } from "#workflows/expressions/functions.ts";
+import { type StepPlan, stepsOf } from "#workflows/plan.ts";
 import { evaluateIf } from "../conditions.ts";
 import type { JobContext } from "../job/context.ts";
 import { cleanupTimeSince } from "../job/observe-stop.ts";
-import { whyFilesLost } from "../job/workspace.ts";
+import { runtimeNameOf, whyFilesLost } from "../job/workspace.ts";
 import type { StepContext } from "./context.ts";
 import { outerValues } from "./scope.ts";
 
+/** A step of a job, or a step of the Action that it uses. An `inner` index of -1 is the outer step itself. */
+interface StepPosition {
+  readonly outer: number;
+  readonly inner: number;
+}
+
+const afterAllSteps: StepPosition = { outer: Infinity, inner: Infinity };
+
+/**
+ * Returns the time that the cleanup steps up to a position add. Later steps do not count, so that a step that hangs cannot use
+ * up their time. Before each of them, a program may take the whole grace period to exit.
+ */
+function extraCleanupMsAt(context: JobContext, { outer, inner }: StepPosition, action?: StepContext): number {
+  const runtime = runtimeNameOf(context);
+  const graceMs = (runtime.ok ? gracePeriodOf(context.runtimeOf(runtime.value)?.spec) : undefined) ?? 0;
+  const notSkipped = (plans: readonly StepPlan[], statuses: readonly StepStatus[] = []) =>
+    plans.filter(({ index }) => statuses[index]?.phase !== "Skipped");
+  const { steps } = context.jobStatus;
+  const inside = (step: StepPlan) =>
+    notSkipped(innerStepsOf(step), steps?.[step.index]?.steps).filter(
+      ({ index }) => step.index < outer || index <= inner,
+    );
+  const counted = action
+    ? inside(action.step)
+    : notSkipped(stepsOf(context.job).slice(0, outer + 1), steps).flatMap((step) => [step, ...inside(step)]);
+  return counted
+    .map(stepCleanupMs)
+    .filter((ms) => ms > 0)
+    .reduce((total, ms) => total + ms + graceMs, graceMs);
+}
+
 /** Reports a job, or one of its steps that uses an Action, if it is stopping. */
-export function observeStopping(context: JobContext, action?: StepStatus): StoppingParent[] {
-  const { phase, stopTime, pauseTime, steps = [] } = action ?? context.jobStatus;
+export function observeStopping(context: JobContext, position = afterAllSteps, action?: StepContext): StoppingParent[] {
+  const { phase, stopTime, pauseTime, steps = [] } = action?.stepStatus ?? context.jobStatus;
   if (phase !== "Stopping") return [];
   const [start, pause] = [parseTime(stopTime), parseTime(pauseTime)];
+  const extraCleanupMs = extraCleanupMsAt(context, position, action);
   return [
     {
       ...(start !== undefined && {
-        cleanupUsedMs: pause === undefined ? cleanupTimeSince(start, context) : pause - start,
+        cleanupUsedMs: pause === undefined ? cleanupTimeSince(start, extraCleanupMs, context) : pause - start,
+        ...(extraCleanupMs > 0 && { extraCleanupMs }),
       }),
       steps: steps.map((step) => step.phase),
       hasFiles: context.jobStatus.reason !== "PodStartFailed" && whyFilesLost(context) === undefined,
@@ -30,14 +66,17 @@ export function observeStopping(context: JobContext, action?: StepStatus): Stopp
 
 /** Reports the job and the Action around a step, if they are stopping. */
 export const stoppingAround = (context: StepContext): StoppingParent[] =>
-  context.action ? stoppingInside(context.action) : observeStopping(context);
+  context.action
+    ? stoppingInside(context.action, context.step.index)
+    : observeStopping(context, { outer: context.step.index, inner: -1 });
 
 /** Reports the stopping parents of an Action's steps. An Action that exceeded its own timeout has its own time for cleanup. */
-export function stoppingInside(action: StepContext): StoppingParent[] {
+export function stoppingInside(action: StepContext, inner = Infinity): StoppingParent[] {
   const { phase, reason } = action.stepStatus;
   if (phase !== "Stopping") return [];
   const hasOwnTime = reason === "Timeout" || !stopsWithJob(action);
-  return [...observeStopping(action), ...(hasOwnTime ? observeStopping(action, action.stepStatus) : [])];
+  const position = { outer: action.step.index, inner };
+  return [...observeStopping(action, position), ...(hasOwnTime ? observeStopping(action, position, action) : [])];
 }
 
 /** Reports to a running step that its job or Action is stopping, with the value that the step's `if` has now. */

@@ -357,7 +357,8 @@ export class AttemptRunner {
     const pending = [...this.#pending];
     void (async () => {
       try {
-        this.#howKilled = await killAttempt(deps, this.id, this.#killCause, life);
+        const graceMs = this.mode.isService ? killGraceMs : deps.gracePeriodMs;
+        this.#howKilled = await killAttempt(deps, this.id, this.#killCause, life, graceMs);
         this.#processesExited.abort("gone");
         await Promise.all(pending);
         this.#send({ type: "GONE" });

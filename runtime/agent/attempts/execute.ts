@@ -59,6 +59,7 @@ export function executeRequest(
       KRUNTIME_RUN_NAME: run.metadata.name,
       KRUNTIME_NAMESPACE: deps.self.namespace,
       ...(identity && { KRUNTIME_IDENTITY_DIR: layout.identity }),
+      ...(deps.gracePeriodMs && { KRUNTIME_GRACE_PERIOD_MS: `${deps.gracePeriodMs}` }),
       HOME: layout.home,
       TMPDIR: layout.tmp,
       // Without PWD, a shell resolves the links in its directory.
@@ -147,8 +148,9 @@ export async function killAttempt(
   id: ExecutionId,
   cause: "cancelled" | "timed-out",
   signal: AbortSignal,
+  graceMs = killGraceMs,
 ): Promise<string | undefined> {
-  await new ExecutorCalls(deps, signal).cancel(id, killGraceMs, cause);
+  await new ExecutorCalls(deps, signal).cancel(id, graceMs, cause);
   return howKilled(await new ExecutorCalls(deps, signal).retry((executor) => exitOf(executor, id)));
 }
 

@@ -10,10 +10,15 @@ function aheadOf({ older, own, newer, legacyMember }: GroupFacts): string | unde
   return own && together.every(({ limit = 1 }) => together.length <= limit) ? legacyMember : line[0]?.name;
 }
 
-const leftoversOf = ({ unfinished = [], workspaces = [], sinceRunDeletedMs }: GroupFacts): string[] => [
+const leftoversOf = ({
+  unfinished = [],
+  workspaces = [],
+  sinceRunDeletedMs,
+  gracePeriodMs = 0,
+}: GroupFacts): string[] => [
   ...unfinished,
   ...workspaces.flatMap(({ name, hasOwner, isDeleted }) => (hasOwner && !isDeleted ? [] : name)),
-  ...(Number(sinceRunDeletedMs) < 10_000 ? ["the programs"] : []),
+  ...(Number(sinceRunDeletedMs) < 10_000 + gracePeriodMs ? ["the programs"] : []),
 ];
 
 function outcome(before: Status, sent: Move["event"]): [phase: string, message?: string] {

@@ -87,7 +87,7 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
     const survives =
       seen.allowsCleanup &&
       seen.checksStatus &&
-      number(seen.cleanupUsedMs) < fiveMinutes &&
+      number(seen.cleanupUsedMs) < fiveMinutes + number(seen.extraCleanupMs) &&
       (seen.value || isUndecided);
     const request = survives ? seen.otherRequest : seen;
     const hadItsTurn = number(before.attempt) > firstAttempt(before) || request?.reason === "Superseded";
@@ -166,10 +166,10 @@ function checkSuspension({ before, event, after }: Move): string[] {
 }
 
 /** Cleanup needs a started step, the files and time, in both the job and the Action. Terminate allows no cleanup. */
-function cleansUp(event: object): boolean {
+function cleansUp(event: object, limitMs = fiveMinutes): boolean {
   const { stopping = [] } = event as CleanupFacts;
-  for (const { cleanupUsedMs = fiveMinutes, steps, hasFiles, isTerminating } of stopping) {
-    if (cleanupUsedMs >= fiveMinutes || isTerminating || !hasFiles) return false;
+  for (const { cleanupUsedMs = limitMs, extraCleanupMs = 0, steps, hasFiles, isTerminating } of stopping) {
+    if (cleanupUsedMs >= limitMs + extraCleanupMs || isTerminating || !hasFiles) return false;
     if (steps.every((phase) => ["Waiting", "Skipped"].includes(phase))) return false;
   }
   return stopping.length > 0;
@@ -183,9 +183,10 @@ export const stepCancelled: Decide = (_, event) =>
 
 const turnSeen: Decide = (_, event) => {
   const { job, stopping, checksStatus, failedStep, value, message, ...turn } = event as StepStartEvent;
-  const isOver = stopping.length > 0 && !cleansUp(event);
+  const isOver = stopping.length > 0 && !cleansUp(event, Infinity);
   if (!["Running", "Stopping"].includes(job.phase) || isOver || turn.isSuspended) return ["stays"];
-  if (cleansUp(event) && (turn.isGate || !checksStatus)) return ["Skipped", job.reason, job.message];
+  if (stopping.length > 0 && (!cleansUp(event) || turn.isGate || !checksStatus))
+    return ["Skipped", job.reason, job.message];
   if (failedStep && !checksStatus) return ["Skipped", "StepFailed", `the earlier step ${failedStep} did not succeed`];
   if (turn.isAboutToEnd && turn.hasLaterWork) return ["stays"];
   if (value === undefined) return ["Failed", "ExpressionFailed", message];

@@ -36,6 +36,7 @@ const samples: Samples<ConcurrencyEvent> = {
     inCycle,
     afterDeletion,
     { ...inCycle, newer: [pending("b")] },
+    { ...alone, sinceRunDeletedMs: 10_000, gracePeriodMs: 2000 },
     { ...alone, sinceRunDeletedMs: 10_000, workspaces: [workspace] },
     { ...afterDeletion, workspaces: [{ ...workspace, isDeleted: true }] },
     { ...alone, workspaces: [{ ...workspace, hasOwner: false }] },

@@ -160,7 +160,10 @@ export const slotsSeen = ({ nextAttemptTime }: JobStatus, time = now) =>
   ({ type: "SLOTS_SEEN", ...slots, isBackingOff: time < (parseTime(nextAttemptTime) ?? 0) }) as const;
 
 export function queuedCases<Event>(build: JobSpec, due: (status: JobStatus) => Event) {
-  const [plan, cleanup] = [planWith(build), planWith({ ...build, if: "always()" })];
+  const plan = planWith(build);
+  // A cleanup job with a timeout has no deadline while it is queued.
+  const { timeout: _, ...withoutTimeout } = build;
+  const cleanup = planWith({ ...withoutTimeout, if: "always()" });
   const at =
     (offsetMs: number, objects: Partial<Objects> = {}, facts: Partial<Slots> = {}) =>
     (status: JobStatus): Case<Objects, Event | QueueEvent> => {

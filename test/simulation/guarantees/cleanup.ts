@@ -6,11 +6,12 @@ import { parseTime } from "#util/time.ts";
 import type { Rule } from "../rules/rule.ts";
 import { resourceOf, type World } from "../world.ts";
 import { conditionValue } from "./conditions.ts";
-import { toleranceMs } from "./timeouts.ts";
+import { timeoutMsOf, toleranceMs } from "./timeouts.ts";
 import {
   allStepsOf,
   attemptOf,
   definitionOf,
+  dependenciesOf,
   isSuspended,
   type JobView,
   jobsOf,
@@ -22,6 +23,7 @@ import {
 } from "./views.ts";
 
 export const cleanupMs = 5 * 60_000;
+const maxBackoffMs = 60_000;
 
 /** Whether a suspension holds back the cleanup of a job or an Action. */
 export const hasPausedCleanup = (world: World): boolean =>
@@ -55,14 +57,45 @@ export function cleanupRules(world: World): Rule {
     return now - start - pauses.reduce((sum, ms) => sum + ms, 0);
   }
 
-  const isOutOfTime = (flow: WorkflowRun, since: string | undefined) =>
-    activeMsSince(flow, since) >= cleanupMs - toleranceMs;
+  /** When each job or Action was first stored as Stopping in its current attempt, and when each run timed out. */
+  const stopTimes = new Map<string, string>();
+  const keyOf = ({ subject, status }: JobView | StepView) => `${subject} ${status.startTime}`;
+  const keyOfRun = (flow: WorkflowRun) => `${flow.metadata.uid} ${attemptOf(flow)}`;
 
-  /** Checks that no cleanup step was still running, without a request to stop, after the five minutes. */
+  function noteStops(flow: WorkflowRun): void {
+    const note = (key: string, time: string | undefined) => {
+      if (time !== undefined && !stopTimes.has(key)) stopTimes.set(key, time);
+    };
+    note(keyOfRun(flow), flow.status?.stopTime);
+    for (const job of jobsOf(world, flow))
+      for (const parent of [job, ...stepsOf(world, job)]) note(keyOf(parent), parent.status.stopTime);
+  }
+
+  /** Whether a job or step had used up five minutes and its own timeout when it ended. */
+  function wasOutOfTime(flow: WorkflowRun, since: string | undefined, { spec, status }: JobView | StepView): boolean {
+    const usedMs = activeMsSince(flow, since) - activeMsSince(flow, status.completionTime);
+    return usedMs >= cleanupMs + (timeoutMsOf(spec) ?? 0) - toleranceMs;
+  }
+
+  /** Returns an upper bound for the time that a step's timeout, or the timeouts in its Action, allow. */
+  function declaredMs(step: StepView): number {
+    const innerMs = stepsOf(world, step).reduce((sum, inner) => sum + declaredMs(inner), 0);
+    const attemptMs = timeoutMsOf(step.spec) ?? innerMs;
+    const retries = (step.spec.retry?.attempts ?? 1) - 1;
+    return attemptMs === 0 ? 0 : attemptMs + retries * (attemptMs + maxBackoffMs);
+  }
+
+  /** Checks that no cleanup step was still running, without a request to stop, after its time. */
   function checkTimeLimit(old: WorkflowRun): void {
-    for (const { subject, status } of jobsOf(world, old)) {
+    for (const job of jobsOf(world, old)) {
+      const { subject, status } = job;
       if (status.phase !== "Stopping" || !status.steps?.some(({ phase }) => phase === "Running")) continue;
-      const lateMs = activeMsSince(old, status.stopTime) - cleanupMs;
+      const extraMs = allStepsOf(world, job)
+        .filter(
+          (step) => step.spec.if !== undefined && step.status.phase !== "Waiting" && step.status.phase !== "Skipped",
+        )
+        .reduce((sum, step) => sum + declaredMs(step), 0);
+      const lateMs = activeMsSince(old, stopTimes.get(keyOf(job))) - cleanupMs - extraMs;
       if (lateMs >= 0)
         world.check("a timeout does not fire late", lateMs <= toleranceMs, subject, `its cleanup is ${lateMs} ms late`);
     }
@@ -80,7 +113,7 @@ export function cleanupRules(world: World): Rule {
   const wasPrevented = ({ status }: StepView) =>
     status.phase === "Skipped" || (status.phase === "Cancelled" && !world.cancelledByUser.has(status.runName ?? ""));
 
-  function checkSteps(job: JobView, parent: JobView | StepView): void {
+  function checkSteps(flow: WorkflowRun, job: JobView, parent: JobView | StepView): void {
     const steps = stepsOf(world, parent);
     const first = steps.findIndex(
       ({ status }) => status.phase !== "Skipped" && !(status.phase === "Succeeded" || status.continued),
@@ -103,12 +136,14 @@ export function cleanupRules(world: World): Rule {
               { ...known, cancelled: true },
             ];
       if (step.spec.suspend || !cases.every((status) => conditionValue(step.spec.if, status))) continue;
+      if ([job, parent].some((each) => wasOutOfTime(flow, stopTimes.get(keyOf(each)), step))) continue;
       const check = parent === job ? "cleanup steps run" : "the cleanup steps of an Action run";
       world.check(check, !wasPrevented(step), step.subject, `${step.status.phase} ${step.status.reason}`);
     }
   }
 
-  function checkJob(flow: WorkflowRun, old: WorkflowRun, { subject, spec, status }: JobView): void {
+  function checkJob(flow: WorkflowRun, old: WorkflowRun, job: JobView): void {
+    const { subject, spec, status } = job;
     const reason = flow.status?.reason;
     if (reason !== "Stopped" && reason !== "TimedOut") return;
     if (
@@ -120,18 +155,23 @@ export function cleanupRules(world: World): Rule {
     if (membership === "Pending" || membership === "Cancelled" || jobsOf(world, old).length === 0) return;
     // A retried run has to join its group again, and even its cleanup jobs need the group.
     if (attemptOf(flow) > 1 && membership === undefined && definitionOf(world, flow).concurrency) return;
-    if (reason === "TimedOut" && isOutOfTime(flow, flow.status?.startTime)) return;
+    const timedOutAt = stopTimes.get(keyOfRun(flow));
+    const ends = dependenciesOf(definitionOf(world, flow).jobs, job.id).map(
+      (id) => flow.status?.jobs?.[id]?.completionTime,
+    );
+    if ([timedOutAt, ...ends].every((since) => wasOutOfTime(flow, since, job))) return;
     const wasStopped = status.phase !== "Failed" && (status.reason === "Stopped" || status.reason === "TimedOut");
     world.check("cleanup jobs run", !wasStopped, subject, `${status.phase} ${status.reason}: ${status.message}`);
   }
 
   const checkUpdate = onRunUpdate((flow, old) => {
+    noteStops(flow);
     if (!world.faults.hasDisturbedControlPlane) checkTimeLimit(old);
     if (withCallers(world, flow).some(({ status }) => status?.shutdown === "Terminate")) return;
     for (const job of jobsWithNewPhase(world, flow, old).filter(({ status }) => hasEnded(status.phase))) {
       if (!job.isMatrix || job.status.instances === undefined) checkJob(flow, old, job);
-      if (!hasFiles(job) || isOutOfTime(flow, job.status.startTime)) continue;
-      for (const parent of [job, ...stepsOf(world, job)]) checkSteps(job, parent);
+      if (!hasFiles(job)) continue;
+      for (const parent of [job, ...stepsOf(world, job)]) checkSteps(flow, job, parent);
     }
   });
 

@@ -31,7 +31,7 @@ interface Deadline {
 }
 
 /** `timeout-minutes` is rounded up to whole seconds. */
-function timeoutMsOf(spec: Pick<JobSpec, "timeout" | "timeout-minutes">): number | undefined {
+export function timeoutMsOf(spec: Pick<JobSpec, "timeout" | "timeout-minutes">): number | undefined {
   const minutes = spec["timeout-minutes"];
   return minutes === undefined ? parseDuration(spec.timeout) : Math.ceil(minutes * 60) * 1000;
 }

@@ -63,9 +63,15 @@ export function generateCondition(dice: Dice, scope: Scope): string {
 export const generateEnv = (dice: Dice, level: string, scope: Scope) =>
   dice.chance(0.2) && { env: { LEVEL: `${level}-${generateValue(dice, scope)}` } };
 
-/** Timeouts fall between the durations of steps, which are whole seconds. */
+/** Timeouts fall between the durations of steps, which are whole seconds. The longest timeout lets a long step clean up. */
 export const generateTimeout = (dice: Dice) =>
-  dice.pick([{ timeout: "1500ms" }, { timeout: "2500ms" }, { timeout: "6500ms" }, { "timeout-minutes": 0.075 }]);
+  dice.pick([
+    { timeout: "1500ms" },
+    { timeout: "2500ms" },
+    { timeout: "6500ms" },
+    { "timeout-minutes": 0.075 },
+    { timeout: "10m" },
+  ]);
 
 /** Generated scripts exit with 1 or 3. */
 export function generateRetryPolicy(dice: Dice, owner: "step" | "job" | "batch") {

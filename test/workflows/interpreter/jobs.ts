@@ -1,5 +1,5 @@
 import type { JobSpec } from "#api/kinds/job.ts";
-import { cleanupLimit } from "./cleanup.ts";
+import { cleanupLimit, declaredMs } from "./cleanup.ts";
 import { type Contexts, hasStatusFunction, holds, render, type Status, tryEvaluate } from "./expressions.ts";
 import { joinGroup } from "./groups.ts";
 import { withArtifactOutputs } from "./passed-artifacts.ts";
@@ -16,7 +16,7 @@ import {
   retryApplies,
   runContexts,
 } from "./state.ts";
-import { allOf, anyOf, backoffOf, type Task } from "./timeline.ts";
+import { allOf, anyOf, backoffOf, never, type Task } from "./timeline.ts";
 import { declarationsOf, expandMatrix, withOutputs } from "./values.ts";
 import { hasInputs, type Instance, runAttempt } from "./work.ts";
 
@@ -90,7 +90,7 @@ function* runJob(run: RunState, id: string, job: JobSpec): Task<JobResult> {
   const isCancelled = anyOf(
     run.isTerminated,
     () => run.isStopping() && !runsAfterStop,
-    cleanupLimit(run, run.hasTimedOut),
+    declaredMs(run, job) > 0 ? never : cleanupLimit(run, run.hasTimedOut).hasPassed,
   );
   if (runsNormally && !job.strategy) yield canStartWork(run);
   const ignoresCondition = run.isTerminated() || !hasStatusFunction(job.if);
@@ -148,7 +148,7 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
   const phase = instances.map(conclusionOf).includes("failure")
     ? "Failed"
     : instances.some(isUnfinished)
-      ? whole.isCancelled()
+      ? whole.isCancelled() || (run.hasTimedOut() && !instances.some(({ isReplaced }) => isReplaced))
         ? "Cancelled"
         : "Failed"
       : "Succeeded";
@@ -196,7 +196,7 @@ function* runAttempts(instance: Instance): Task<JobResult> {
   for (let failures = 0; ; failures++) {
     const attempt = instance.countAttempt(failures);
     if (failures > 0) yield anyOf(isCancelled, run.time.after(backoffOf(job.retry, failures)));
-    const result = yield* withSlot(instance, runAttempt(instance, attempt, runWorkflow));
+    const result = yield* withSlot(instance, runLimitedAttempt(instance, attempt));
     if (result.isInterrupted && failures > 0) return { phase: "Cancelled" };
     if (result.phase !== "Failed" || failures + 1 >= (job.retry?.attempts ?? 1) || isCancelled()) return result;
     if (!retryApplies(job.retry, result.causes)) {
@@ -206,4 +206,11 @@ function* runAttempts(instance: Instance): Task<JobResult> {
     run.applied.add(result.isFinal ? "job: no retry after a decision" : "job: retry");
     if (result.isFinal) return result;
   }
+}
+
+/** If a job declares its time, each attempt has a separate limit after the run's timeout. */
+function* runLimitedAttempt(instance: Instance, attempt: number): Task<JobResult> {
+  const { run, job, isCancelled } = instance;
+  const limit = cleanupLimit(run, run.hasTimedOut, declaredMs(run, job));
+  return yield* runAttempt({ ...instance, isCancelled: anyOf(isCancelled, limit.hasPassed) }, attempt, runWorkflow);
 }

@@ -147,6 +147,8 @@ export interface StepScope {
   readonly hasTimedOut: Predicate;
   /** Not even cleanup can continue. */
   readonly isAborted: Predicate;
+  /** Gives the job around an Action more time for its cleanup. */
+  readonly extendCleanup?: (ms: number) => void;
 }
 
 /** Identifies a job, or an instance by its values, across Retries. */

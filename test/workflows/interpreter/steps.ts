@@ -1,5 +1,5 @@
 import type { StepSpec } from "#api/kinds/job.ts";
-import { cleanupLimit } from "./cleanup.ts";
+import { addedCleanupMs, cleanupLimit } from "./cleanup.ts";
 import { type Contexts, hasStatusFunction, holds, render, renderAll, type Status, tryEvaluate } from "./expressions.ts";
 import { runGate } from "./gate.ts";
 import { findDownloads, runScript } from "./script.ts";
@@ -38,7 +38,12 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
     ending ??= scope.hasTimedOut() ? "Failed" : scope.isCancelled() ? "Cancelled" : undefined;
     return ending !== undefined;
   };
-  const isAborted = anyOf(scope.isAborted, cleanupLimit(run, isEnding));
+  const limit = cleanupLimit(run, isEnding);
+  const isAborted = anyOf(scope.isAborted, limit.hasPassed);
+  const extendCleanup = (ms: number) => {
+    limit.extend(ms);
+    scope.extendCleanup?.(ms);
+  };
   const hasFailed = () => Object.values(steps).some((step) => conclusionOf(step) === "failure");
   const status = (): Status => ({
     success: !isEnding() && !hasFailed(),
@@ -72,7 +77,11 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
   };
   for (const [index, step] of specs.entries()) {
     const earlier = kept[required(step.id)];
-    if (earlier && !earlier.isInterrupted) continue;
+    const addedMs = addedCleanupMs(run, step);
+    if (earlier && !earlier.isInterrupted) {
+      if (earlier.phase !== "Skipped") extendCleanup(addedMs);
+      continue;
+    }
     // If a suspension holds only steps that will be skipped, a Stop has nothing to cancel, but the timeout keeps counting.
     if (!canStartWork(run)() && !scope.isCancelled() && specs.slice(index).every(skipIfExcluded)) {
       const [hadTimedOut, finished] = [isEnding(), summarize()];
@@ -84,9 +93,11 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
     const canCleanUp = () => !step.suspend && Object.values(steps).some(({ phase }) => phase !== "Skipped");
     const isSkipped = () => !isWanted() || (isEnding() && !canCleanUp());
     yield canStartWork(run);
+    extendCleanup(addedMs);
     if (isSkipped()) {
       const isInterrupted = isEnding() && (isAborted() || !canCleanUp() || !hasStatusFunction(step.if));
       steps[id] = { ...earlier, phase: "Skipped", isInterrupted };
+      extendCleanup(-addedMs);
       continue;
     }
     if (!status().success) run.applied.add(isEnding() ? "step: cleans up" : "step: runs after a failure");
@@ -96,7 +107,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
     const result: StepResult = step.suspend
       ? yield* runGate(run, id, step.suspend, isEnding)
       : yield* runStep(
-          { ...scope, contexts: contexts(), jobStatus, isCancelled, hasTimedOut, isAborted },
+          { ...scope, contexts: contexts(), jobStatus, isCancelled, hasTimedOut, isAborted, extendCleanup },
           step,
           earlier?.steps,
         );

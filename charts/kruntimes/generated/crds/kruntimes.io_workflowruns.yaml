@@ -1421,7 +1421,7 @@ spec:
                         type: string
                         format: date-time
                       stopTime:
-                        description: Time at which the job was asked to stop, plus the duration of later suspensions. Cleanup steps have five minutes from this time.
+                        description: Time at which the job was asked to stop, plus the duration of later suspensions. Cleanup steps have five minutes from this time, plus their timeouts.
                         type: string
                         format: date-time
                       pauseTime:

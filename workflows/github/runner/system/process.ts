@@ -21,8 +21,8 @@ export interface ProcessOptions {
   onOutput(stream: "stdout" | "stderr", chunk: Buffer): void;
 }
 
-/** The time between SIGTERM and SIGKILL. The executor allows the runner itself 2 seconds. */
-const killGraceMs = 1500;
+/** The time between SIGTERM and SIGKILL. The runner keeps half a second of its own grace period, to report the result. */
+const killGraceMs = (env: ProcessOptions["env"]): number => (Number(env.KRUNTIME_GRACE_PERIOD_MS) || 2000) - 500;
 /** How long to wait for more output after a program has exited, if a background process still holds its pipes. */
 const lingerMs = 100;
 /** The output of a program stays in its pipes for up to this long after the program has started. */
@@ -99,7 +99,7 @@ function settlesWithin(promise: Promise<unknown>, ms: number): Promise<boolean> 
   });
 }
 
-function exitOf(child: ChildProcess, { signal, ownGroup }: ProcessOptions): Promise<number> {
+function exitOf(child: ChildProcess, { signal, ownGroup, env }: ProcessOptions): Promise<number> {
   let timer: NodeJS.Timeout | undefined;
   const kill = (name: NodeJS.Signals) => {
     try {
@@ -110,7 +110,7 @@ function exitOf(child: ChildProcess, { signal, ownGroup }: ProcessOptions): Prom
   };
   const terminate = () => {
     kill("SIGTERM");
-    timer = setTimeout(kill, killGraceMs, "SIGKILL");
+    timer = setTimeout(kill, killGraceMs(env), "SIGKILL");
   };
   signal.addEventListener("abort", terminate);
   return new Promise<number>((resolveCode, reject) => {
