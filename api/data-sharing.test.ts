@@ -41,6 +41,7 @@ test("a workspace specifies a Runtime, a mode and a lifetime, but no volume", ()
   const { spec } = kinds.PersistentWorkspace;
   const { properties = {} } = structural(spec);
   expect(Object.keys(properties).sort()).toEqual([
+    "bindingMode",
     "cleanupPolicy",
     "mode",
     "pod",

@@ -154,6 +154,10 @@ const runProgress = {
 
 const workspace = {
   Bound: ["The workspace is bound to a ready Pod.", "No action is needed."],
+  WaitingForFirstRun: [
+    "The workspace gets its Pod when a Pod has free capacity for its first Run.",
+    "Create a Run in the workspace, or check why its Run is waiting.",
+  ],
   NoReadyRuntimePods: [
     "The Runtime has no ready Pod to bind the workspace to.",
     "Check the Runtime's Pods and conditions.",

@@ -664,7 +664,7 @@ spec:
                   description: Number of Pending Runs, including the steps of workflows.
                   type: integer
                 waitingForPods:
-                  description: Number of Pending Runs and unbound workspaces that a new shared Pod could take. It excludes Runs that have a workspace, need an isolated Pod, are waiting for their next attempt or are too large for a Pod.
+                  description: Number of Pending Runs and unbound workspaces that a new shared Pod could take. It excludes Runs that have a bound workspace, need an isolated Pod, are waiting for their next attempt or are too large for a Pod.
                   type: integer
                 selector:
                   description: Label selector for the Pods, used by the scale subresource.

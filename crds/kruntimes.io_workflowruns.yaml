@@ -170,7 +170,7 @@ spec:
                           type: string
                           maxLength: 8192
                       timeout:
-                        description: Maximum duration of the job.
+                        description: Maximum duration of the job. Waiting behind other work before the first step does not count.
                         type: string
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         maxLength: 32
@@ -1418,6 +1418,15 @@ spec:
                         description: Time at which the job started.
                         type: string
                         format: date-time
+                      queuedSince:
+                        description: Time since which the job's first step has been waiting behind other work. The job's timeout is paused.
+                        type: string
+                        format: date-time
+                      queuedMs:
+                        description: Milliseconds for which the job's first step waited behind other work, excluding the current wait. They do not count toward the job's timeout.
+                        type: integer
+                        format: int64
+                        minimum: 0
                       stopTime:
                         description: Time at which the job was asked to stop, plus the duration of later suspensions. Cleanup steps have five minutes from this time, plus their timeouts.
                         type: string

@@ -217,7 +217,12 @@ test("each attempt and collision has a distinct name that is stable across passe
 test("the workspace of a job belongs to the WorkflowRun and has no TTL", () => {
   const job = planOf("x");
   const workspace = childWorkspace({ owner, job: { id: job.id, runsOn: runsOnOf(job) }, jobAttempt: 3 });
-  expect(workspace.spec).toEqual({ runtime: "bash", mode: "RuntimePodLocal", cleanupPolicy: "DeleteAfterTTL" });
+  expect(workspace.spec).toEqual({
+    runtime: "bash",
+    mode: "RuntimePodLocal",
+    bindingMode: "WaitForFirstRun",
+    cleanupPolicy: "DeleteAfterTTL",
+  });
   expect(workspace.metadata).toMatchObject({
     name: childWorkspaceName({ owner, job, jobAttempt: 3 }),
     namespace: "ci",

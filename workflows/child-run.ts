@@ -27,6 +27,8 @@ export interface ChildRunInput {
   readonly parent?: string | undefined;
   /** How far the job has advanced, so that started jobs get slots before new jobs. */
   readonly sequence?: number;
+  /** How long the job keeps its capacity after this step, for its next step. */
+  readonly handoffSeconds?: number;
   /** The job's attempt, starting at 1. */
   readonly jobAttempt: number;
   /** The number of names already tried that belonged to other objects. */
@@ -91,13 +93,17 @@ export type StepRunSpec = Omit<RunSpec, "runtime" | "workspace">;
 
 /** Builds the child Run of a step of any kind. */
 export function stepRun(input: Omit<ChildRunInput, "language" | "values" | "env">, spec: StepRunSpec): New<Run> {
-  const { owner, job, runtime, step, parent = step.name, jobAttempt, sequence = 0 } = input;
+  const { owner, job, runtime, step, parent = step.name, jobAttempt, sequence = 0, handoffSeconds = 0 } = input;
   return {
     apiVersion,
     kind: runs.kind,
     metadata: {
       ...childMeta(childRunNameOf(input), "workflow-step", { owner, job, jobAttempt, runtime, step: parent }),
-      annotations: { ...shareAnnotations(owner), ...(sequence > 0 && { [annotations.sequence]: `${sequence}` }) },
+      annotations: {
+        ...shareAnnotations(owner),
+        ...(sequence > 0 && { [annotations.sequence]: `${sequence}` }),
+        ...(handoffSeconds > 0 && { [annotations.handoffSeconds]: `${handoffSeconds}` }),
+      },
     },
     spec: {
       runtime,

@@ -4,6 +4,7 @@ import { apiVersion, workspaceFinalizer } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { jobWorkspaceName } from "#api/names.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
+import { awaitsFirstRun } from "#api/workspace-binding.ts";
 import type { WorkspaceFacts } from "#machines/workflow-action/partial-jobs.ts";
 import { childMeta } from "./child-meta.ts";
 
@@ -41,6 +42,7 @@ export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorksp
     spec: {
       runtime: job.runsOn,
       mode: pod === undefined ? "RuntimePodLocal" : "DedicatedPod",
+      ...(pod === undefined && { bindingMode: "WaitForFirstRun" }),
       ...((pod?.image ?? pod?.services ?? pod?.requests) && { pod }),
       ...(archive !== undefined && { restoreFrom: { name, archive } }),
       cleanupPolicy: "DeleteAfterTTL",
@@ -77,5 +79,6 @@ export const keptFiles = ({
 /** Returns the facts that determine whether a workspace can be used again, or undefined if it is deleted. */
 export function workspaceFacts(workspace: PersistentWorkspace | undefined): WorkspaceFacts | undefined {
   if (workspace === undefined || workspace.metadata.deletionTimestamp !== undefined) return undefined;
-  return { mode: workspace.spec.mode, phase: workspace.status?.phase };
+  const { spec, status } = workspace;
+  return { mode: spec.mode, phase: status?.phase, ...(awaitsFirstRun(workspace) && { awaitsFirstRun: true }) };
 }

@@ -305,7 +305,9 @@ export const JobSpec = Type.Object(
         maxProperties: 64,
       }),
     ),
-    timeout: Type.Optional(Duration("Maximum duration of the job.")),
+    timeout: Type.Optional(
+      Duration("Maximum duration of the job. Waiting behind other work before the first step does not count."),
+    ),
     "continue-on-error": Type.Optional(
       AnyValue({ description: "If true, a failure of this job does not fail the WorkflowRun." }),
     ),

@@ -124,6 +124,12 @@ export const PersistentWorkspaceSpec = Type.Object(
         default: "RuntimePodLocal",
       }),
     ),
+    bindingMode: Type.Optional(
+      Enum(["Immediate", "WaitForFirstRun"], {
+        description:
+          "When the workspace gets its Pod. `Immediate`, the default, selects a ready Pod by a hash of the workspace's UID. `WaitForFirstRun` selects a Pod with free capacity for the workspace's first Run, and requires the mode `RuntimePodLocal`.",
+      }),
+    ),
     pod: Type.Optional(WorkspacePod),
     save: Type.Optional(
       Type.Boolean({
@@ -162,7 +168,12 @@ export const PersistentWorkspaceSpec = Type.Object(
     description:
       "Desired state of the workspace, a directory that several Runs share. A workspace does not isolate its users, so they must trust each other.",
     "x-kubernetes-validations": [
-      ...immutable("runtime", "mode", "pod", "restoreFrom"),
+      ...immutable("runtime", "mode", "bindingMode", "pod", "restoreFrom"),
+      {
+        rule: "!has(self.bindingMode) || self.bindingMode == 'Immediate' || self.mode == 'RuntimePodLocal'",
+        message: "WaitForFirstRun requires the mode RuntimePodLocal",
+        fieldPath: ".bindingMode",
+      },
       {
         rule: "!has(self.pod) || self.mode == 'DedicatedPod'",
         message: "pod requires the mode DedicatedPod",

@@ -399,6 +399,12 @@ export const RunStatus = Type.Object(
     phase: Enum(runPhases, { description: "Current phase of the Run." }),
     observedGeneration: ObservedGeneration(),
     ...reasonAndMessage,
+    nominatedPodUID: Type.Optional(
+      Type.String({
+        description: "UID of the Pod that the scheduler has chosen for a Pending Run whose workspace is not bound yet.",
+        maxLength: 64,
+      }),
+    ),
     assignedPod: Type.Optional(
       Type.String({ description: "Name of the Pod to which the Run is assigned.", maxLength: 253 }),
     ),

@@ -523,7 +523,7 @@ export const RuntimeStatus = Type.Object(
     waitingForPods: Type.Optional(
       Type.Integer({
         description:
-          "Number of Pending Runs and unbound workspaces that a new shared Pod could take. It excludes Runs that have a workspace, need an isolated Pod, are waiting for their next attempt or are too large for a Pod.",
+          "Number of Pending Runs and unbound workspaces that a new shared Pod could take. It excludes Runs that have a bound workspace, need an isolated Pod, are waiting for their next attempt or are too large for a Pod.",
       }),
     ),
     selector: Type.Optional(

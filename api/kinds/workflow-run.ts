@@ -326,6 +326,17 @@ export const JobStatus = Type.Object({
     Type.String({ description: "Why the job stays on a Pod that it should leave.", maxLength: 1024 }),
   ),
   startTime: Type.Optional(Time("Time at which the job started.")),
+  queuedSince: Type.Optional(
+    Time("Time since which the job's first step has been waiting behind other work. The job's timeout is paused."),
+  ),
+  queuedMs: Type.Optional(
+    Type.Integer({
+      description:
+        "Milliseconds for which the job's first step waited behind other work, excluding the current wait. They do not count toward the job's timeout.",
+      minimum: 0,
+      format: "int64",
+    }),
+  ),
   ...cleanupTimes("the job was asked to stop"),
   completionTime: Type.Optional(Time("Time at which the job finished.")),
   continued: Type.Optional(

@@ -1,3 +1,4 @@
+import { type JobTimes, runningMsOf, shownPhase } from "#api/job-times.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isTerminal } from "#api/runs.ts";
@@ -60,12 +61,13 @@ function* workflowFacts(
     for (const former of job.attempts ?? []) {
       yield fact(`${key} ${former.number}`, label(path), { ...former, attempt: former.number });
     }
+    const shown = (step: StepStatus) => ({ ...step, phase: shownPhase(job, step) });
     for (const step of job.steps ?? []) {
       for (const inner of step.steps ?? []) {
         if (inner.phase === "Waiting") continue;
-        yield fact(`${key}/${step.name}/${inner.name}`, label([...path, step.name, inner.name]), inner);
+        yield fact(`${key}/${step.name}/${inner.name}`, label([...path, step.name, inner.name]), shown(inner));
       }
-      if (step.phase !== "Waiting") yield fact(`${key}/${step.name}`, label([...path, step.name]), step);
+      if (step.phase !== "Waiting") yield fact(`${key}/${step.name}`, label([...path, step.name]), shown(step));
     }
     const child = usedBy(job, used, path.length);
     if (child !== undefined) yield* workflowFacts(child, used, path, label);
@@ -96,10 +98,12 @@ function fact(key: string, label: string, status: ReportedStatus): [string, Fact
   return [key, { phase: `${phase} ${attempt}`, line }];
 }
 
-function durationOf({ startTime, completionTime }: ReportedStatus): string {
-  const [start, end] = [parseTime(startTime), parseTime(completionTime)];
-  if (start === undefined || end === undefined) return "";
-  return ` ${formatDuration(Math.max(0, Math.round((end - start) / 10) * 10))}`;
+function durationOf(times: JobTimes): string {
+  const end = parseTime(times.completionTime);
+  const runningMs = end === undefined ? undefined : runningMsOf(times, end);
+  if (runningMs === undefined) return "";
+  const format = (ms: number) => formatDuration(Math.round(ms / 10) * 10);
+  return times.queuedMs ? ` ${format(runningMs)} (waited ${format(times.queuedMs)})` : ` ${format(runningMs)}`;
 }
 
 /** Returns the reason and the first line of the message, except for the phases Running and Succeeded. */

@@ -4,13 +4,13 @@ import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { podTemplate } from "#controllers/runtime-pool/pod-template.ts";
+import { maxUpdateWaitMs } from "#controllers/scheduler/up-to-date.ts";
 import { controllerReference, pods, replicaSets } from "#kube/builtin.ts";
 import type { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { job, namespace } from "#test/support/action-world.ts";
 import { forAllInWorld, stallWatches } from "#test/support/world-property.ts";
 import { timestamp } from "#util/time.ts";
 import { createPersistentWorkspace } from "./index.ts";
-import { maxGrowthWaitMs } from "./jobs.ts";
 import { trustedAgeMs } from "./last-use.ts";
 
 const template = { spec: { containers: [{ name: "runtime", image: "x" }] } };
@@ -48,7 +48,7 @@ test("a workspace waits a limited time for a Pod that has every feature of its R
     await plane.create(persistentWorkspaces, workspace);
     await start(plane);
     expect((await statusIn(plane))?.phase).toBe(missing < wanted.length ? "Pending" : "Bound");
-    await plane.elapse(maxGrowthWaitMs);
+    await plane.elapse(maxUpdateWaitMs);
     expect((await statusIn(plane))?.phase).toBe("Bound");
   }));
 
@@ -67,7 +67,7 @@ test("jobs exceed the slots of a Pod only if the pool cannot grow, or has not gr
         ({ status }) => status?.phase === "Bound",
       );
     expect(await bound()).toHaveLength(maxReplicas > 1 ? Math.min(jobs, slots) : jobs);
-    await plane.elapse(maxGrowthWaitMs);
+    await plane.elapse(maxUpdateWaitMs);
     expect(await bound()).toHaveLength(jobs);
   }));
 

@@ -6,10 +6,13 @@ import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { withStatus } from "#api/status.ts";
+import { awaitsFirstRun } from "#api/workspace-binding.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { pendingSave } from "#api/workspace-save.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
 import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf } from "#controllers/pods.ts";
+import { featuresOfPod } from "#controllers/scheduler/pod-view.ts";
+import { isUpToDate, promisedFeatures } from "#controllers/scheduler/up-to-date.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordWarning, workspaceWarning } from "#controllers/status-events.ts";
 import { type Pod, pods, type ReplicaSet } from "#kube/builtin.ts";
@@ -29,11 +32,10 @@ import {
   persistentWorkspaceStatus,
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace/machine.ts";
-import { isOfRunningJob, isPending, jobsPerPod, podsForJobs } from "./jobs.ts";
+import { isOfRunningJob, isPending } from "./jobs.ts";
 import { endOfUse, LastUse } from "./last-use.ts";
 import { lossOfPod, type Seen, workspaceObservers } from "./observe.ts";
 import { saveSupportOf } from "./observe-save.ts";
-import { isUpToDate } from "./up-to-date.ts";
 import { UsagePace } from "./usage-pace.ts";
 
 /** The observed state, and whether it includes more than the caches contain. */
@@ -61,19 +63,12 @@ export function createPersistentWorkspace(
   const podClient = client.of(pods);
   const pace = new UsagePace();
   const lastUse = new LastUse();
-  /** The Pod UID of each job's binding that is being written, by workspace UID. The cache does not show these yet. */
-  const binding = new Map<string, string | undefined>();
   /** The last rejection of each workspace's ReplicaSet, by workspace UID. After a restart, the pool reports it again. */
   const refusals = new Map<string, string>();
   const resyncKeys = () => keysOf(informers.workspaces);
   const controller = createController({ name: "persistent-workspace", reconcile, resyncKeys, workers: 4, ...deps });
 
   informers.workspaces.onChange((old, next) => {
-    // The end of a job frees a slot for the jobs that are waiting for more Pods.
-    if (old !== undefined && isOfRunningJob(old) && !(next !== undefined && isOfRunningJob(next))) {
-      const runtime = `${old.metadata.namespace}/${old.spec.runtime}`;
-      if (informers.runtimes.get(runtime)?.spec.autoscaling !== undefined) wakeUnbound(runtime);
-    }
     if (next !== undefined) controller.enqueue(keyOf(next));
     else if (old !== undefined) {
       pace.forget(old.metadata.uid);
@@ -84,11 +79,12 @@ export function createPersistentWorkspace(
   informers.runs.onChange((old, next) => {
     const run = next ?? old;
     if (run?.spec.workspace === undefined) return;
+    const key = `${run.metadata.namespace}/${run.spec.workspace.name}`;
+    if (next?.status?.nominatedPodUID !== undefined) controller.enqueue(key);
     // Use changes only when a Run appears or ends.
     const wasActive = old !== undefined && !isTerminal(old.status?.phase);
     const isActive = next !== undefined && !isTerminal(next.status?.phase);
     if (wasActive === isActive && old !== undefined) return;
-    const key = `${run.metadata.namespace}/${run.spec.workspace.name}`;
     const exists = informers.workspaces.get(key) !== undefined;
     if (!isActive && (exists || !informers.workspaces.synced())) {
       // A Run that is deleted before it finishes counts as ending now.
@@ -163,7 +159,8 @@ export function createPersistentWorkspace(
     if (workspace === undefined) return undefined;
     const { namespace, uid } = workspace.metadata;
     const runtime = `${namespace}/${workspace.spec.runtime}`;
-    const activeRuns = informers.runs.byIndex("workspace", key).length;
+    const runs = informers.runs.byIndex("workspace", key);
+    const activeRuns = runs.length;
     // Each step counts separately, so a job with short steps causes no write.
     if (activeRuns === 0 && isOfRunningJob(workspace)) pace.forget(uid);
     const status = workspace.status ?? persistentWorkspaceStatus(restorePersistentWorkspace(undefined));
@@ -171,7 +168,8 @@ export function createPersistentWorkspace(
       isPending(workspace) && !isDedicated(workspace)
         ? informers.pods.byIndex("runtime", runtime).filter(isCandidate).filter(isOfPool)
         : [];
-    const upToDate = ready.filter(isPodUpToDate);
+    // The scheduler has already preferred up-to-date Pods for a first Run.
+    const upToDate = awaitsFirstRun(workspace) ? ready : ready.filter(isPodUpToDate);
     const candidates = upToDate.length > 0 ? upToDate : ready;
     const seen: Gathered = {
       cacheIsStale: false,
@@ -179,7 +177,7 @@ export function createPersistentWorkspace(
       runtimeExists: informers.runtimes.get(runtime) !== undefined,
       candidates,
       areOutdated: upToDate.length === 0,
-      awaitsMorePods: (pod) => isOfRunningJob(workspace) && isCrowded(pod, runtime, candidates.length),
+      nominatedPodUIDs: awaitsFirstRun(workspace) ? runs.flatMap((run) => run.status?.nominatedPodUID ?? []) : [],
       podNamed: (name) => informers.pods.get(`${namespace}/${name}`),
       activeRuns,
       saving: gatherSaving(workspace, informers.runtimes.get(runtime)),
@@ -213,21 +211,14 @@ export function createPersistentWorkspace(
     return { dedicated: { workspace, runtime, hasContainers, set, pod, refusal: refusals.get(uid) } };
   }
 
-  /** Whether jobs fill the Pod, and the Runtime's jobs will get more Pods than are ready now. */
-  function isCrowded(pod: Pod, key: string, readyPods: number): boolean {
-    const runtime = informers.runtimes.get(key);
-    if (runtime?.spec.autoscaling === undefined) return false;
-    const bound = informers.workspaces.byIndex("pod", keyOf(pod)).filter(isOfRunningJob);
-    const jobs = new Set(bound.map(({ metadata }) => metadata.uid));
-    for (const [uid, podUID] of binding) if (podUID === pod.metadata.uid) jobs.add(uid);
-    if (jobs.size < jobsPerPod(runtime)) return false;
-    return readyPods < podsForJobs(runtime, informers.workspaces.byIndex("runtime", key));
-  }
-
   /** Reads the ReplicaSet's template, because the cached Pods have no containers or volumes. */
   function isPodUpToDate(pod: Pod): boolean {
     const [set, runtime] = [setOf(pod), informers.runtimes.get(runtimeOf(pod) ?? "")];
-    return set !== undefined && runtime !== undefined && isUpToDate(set.spec.template, runtime.spec);
+    return (
+      set !== undefined &&
+      runtime !== undefined &&
+      isUpToDate(featuresOfPod(set.spec.template), promisedFeatures(runtime.spec))
+    );
   }
 
   /** A label alone does not make a Pod part of a pool. The Pod must belong to one of the Runtime's ReplicaSets. */
@@ -269,14 +260,9 @@ export function createPersistentWorkspace(
   async function persist({ workspace }: Seen, status: PersistentWorkspaceStatus): Promise<void> {
     const { uid } = workspace.metadata;
     if (status.activeRuns !== workspace.status?.activeRuns) pace.wrote(uid, status.activeRuns ?? 0, clock.now());
-    if (isPending(workspace) && isOfRunningJob(workspace)) binding.set(uid, status.boundPodUID);
-    try {
-      const reported = withKstatus("PersistentWorkspace", status, clock.now());
-      const written = await workspaceClient.update(withStatus(workspace, reported), "status");
-      informers.workspaces.noteWrite(written, workspace.metadata.resourceVersion);
-    } finally {
-      binding.delete(uid);
-    }
+    const reported = withKstatus("PersistentWorkspace", status, clock.now());
+    const written = await workspaceClient.update(withStatus(workspace, reported), "status");
+    informers.workspaces.noteWrite(written, workspace.metadata.resourceVersion);
     recordWarning(deps.recorder, persistentWorkspaces, workspace, workspaceWarning(workspace.status, status));
   }
 

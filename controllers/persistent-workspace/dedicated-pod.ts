@@ -1,5 +1,6 @@
 /** Reports why the dedicated Pod of a workspace is not ready. */
 
+import { isTrue } from "#api/conditions.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { podContainers, servicePrefix } from "#api/pod-layout.ts";
@@ -18,6 +19,8 @@ export interface PodProgress {
   readonly problems: readonly PodProblem[];
   /** What the workspace waits for. It does not name the Pod, because the status of a workflow repeats it. Absent if there is nothing to report yet. */
   readonly message?: string;
+  /** Whether the workspace waits only because other work uses all isolated Pods. */
+  readonly isQueued?: boolean;
 }
 
 export interface SeenPod {
@@ -48,8 +51,13 @@ export function podProgress(seen: SeenPod, { now, hasPassed }: ReconcileTime): P
   if (set === undefined) {
     const deadline = (parseTime(workspace.metadata.creationTimestamp) ?? 0) + reserveMs;
     if (!hasPassed(deadline)) return { problems: [] };
-    const limit = `Runtime ${runtime.metadata.name} allows ${isolatedPodsOf(runtime.spec).max} in isolatedPods.max`;
-    return { problems: [], message: `waiting for an isolated Pod; ${limit}` };
+    const { max } = isolatedPodsOf(runtime.spec);
+    const limit = `Runtime ${runtime.metadata.name} allows ${max} in isolatedPods.max`;
+    return {
+      problems: [],
+      message: `waiting for an isolated Pod; ${limit}`,
+      isQueued: max > 0 && !isTrue(runtime.status?.conditions, "Degraded"),
+    };
   }
   const refusal = conditionOf(set.status?.conditions, "ReplicaFailure");
   if (pod === undefined && refusal?.status === "True") {

@@ -50,7 +50,7 @@ function seen({ spec = {}, meta = {}, ...given }: Given = {}): Seen {
     runtimeExists: true,
     candidates: [],
     areOutdated: false,
-    awaitsMorePods: () => false,
+    nominatedPodUIDs: [],
     podNamed: (name) => [boundPod, pod("b")].find((one) => one?.metadata.name === name),
     activeRuns: 0,
     lastCompletion: undefined,

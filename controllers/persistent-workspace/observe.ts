@@ -1,31 +1,22 @@
-import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import { workspacePath } from "#api/names.ts";
 import { dedicatedPaths } from "#api/pod-layout.ts";
+import { awaitsFirstRun } from "#api/workspace-binding.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
-import { describeEnd, hasEnded, isDeleting, isDraining, isEvicted, isReady } from "#controllers/pods.ts";
+import { describeEnd, hasEnded, isDeleting, isEvicted, isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { persistentWorkspaceMachine } from "#machines/persistent-workspace/machine.ts";
 import type { LoseReason, WorkspaceFields } from "#machines/persistent-workspace/status.ts";
-import { fnv1a32 } from "#util/hash.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { crashingService, podProgress, type SeenPod } from "./dedicated-pod.ts";
-import { isOfRunningJob, maxGrowthWaitMs } from "./jobs.ts";
+import { type BindingState, choosePod, whyUnbound } from "./binding.ts";
+import { crashingService, podProgress } from "./dedicated-pod.ts";
+import { isOfRunningJob, isPending } from "./jobs.ts";
 import { type SaveState, saveObservers } from "./observe-save.ts";
 
-export interface Seen extends SaveState {
-  readonly runtimeExists: boolean;
-  /** The Runtime's ready Pods that accept new work. */
-  readonly candidates: readonly Pod[];
-  /** Whether all candidates lack something that the Runtime's newer Pods will have. */
-  readonly areOutdated: boolean;
-  /** Whether the workspace belongs to a job, other jobs fill this Pod, and autoscaling is adding Pods for them. */
-  awaitsMorePods(pod: Pod): boolean;
-  /** Set if the workspace is waiting for a dedicated Pod of an existing Runtime. */
-  readonly dedicated?: SeenPod;
+export interface Seen extends SaveState, BindingState {
   /** Whether the Pod is no longer reserved for this workspace, which has the mode `DedicatedPod`. */
   isTaken?(pod: Pod): boolean;
   /** The latest end of a Run that referred to the workspace since it was bound, in milliseconds since the epoch. */
@@ -59,23 +50,8 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
     };
   },
   WAIT: (seen, status) => {
-    const { workspace, candidates, runtimeExists, areOutdated, now } = seen;
-    const { runtime } = workspace.spec;
-    if (choosePod(seen) !== undefined) return undefined;
-    if (seen.dedicated !== undefined) {
-      const { message } = podProgress(seen.dedicated, seen);
-      return message === undefined ? undefined : { reason: "NoReadyRuntimePods", message, now };
-    }
-    if (candidates.length === 0) {
-      const wait = runtimeExists
-        ? ({ reason: "NoReadyRuntimePods", message: `Runtime ${runtime} has no ready Pod` } as const)
-        : ({ reason: "RuntimeNotFound", message: `there is no Runtime ${runtime}` } as const);
-      return status.reason === wait.reason ? undefined : { ...wait, now };
-    }
-    const message = areOutdated
-      ? `waiting for Runtime ${runtime} to replace its outdated Pods`
-      : `other jobs fill the Pod for this workspace; waiting for Runtime ${runtime} to add Pods`;
-    return { reason: "NoReadyRuntimePods", message, now };
+    const wait = choosePod(seen) === undefined ? whyUnbound(seen, status) : undefined;
+    return wait && { ...wait, now: seen.now };
   },
   POD_FAILED: (seen) => {
     const problems = seen.dedicated && podProgress(seen.dedicated, seen).problems;
@@ -91,7 +67,10 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
   ) => {
     const { ttlSecondsAfterUnused: ttlSeconds, cleanupPolicy = "DeleteAfterTTL" } = workspace.spec;
     if (ttlSeconds === undefined || isDeleted(workspace)) return undefined;
-    const lastUse = Math.max(lastCompletion, parseTime(lastUsedTime) ?? 0, parseTime(restoreTime ?? boundTime) ?? 0);
+    // The TTL starts with the binding, unless that binding needs a Run that may never come.
+    if (isPending(workspace) && boundTime === undefined && !awaitsFirstRun(workspace)) return undefined;
+    const start = restoreTime ?? boundTime ?? workspace.metadata.creationTimestamp;
+    const lastUse = Math.max(lastCompletion, parseTime(lastUsedTime) ?? 0, parseTime(start) ?? 0);
     return { ttlSeconds, cleanupPolicy, activeRuns, hasElapsed: hasPassed(lastUse + ttlSeconds * 1000), now };
   },
   USE: ({ activeRuns, usageDue, now, hasPassed }, { boundPod }) =>
@@ -117,26 +96,6 @@ const hasFinalizer = (workspace: PersistentWorkspace) =>
   workspace.metadata.finalizers?.includes(workspaceFinalizer) ?? false;
 
 const isDeleted = (workspace: PersistentWorkspace) => workspace.metadata.deletionTimestamp !== undefined;
-
-const endOfGrowthWait = ({ metadata }: PersistentWorkspace) =>
-  (parseTime(metadata.creationTimestamp) ?? 0) + maxGrowthWaitMs;
-
-/** Returns the same Pod for the same candidates. For a limited time, it returns none if better Pods are on their way. */
-function choosePod({
-  workspace,
-  candidates,
-  areOutdated,
-  awaitsMorePods,
-  dedicated,
-  hasPassed,
-}: Seen & ReconcileTime): Pod | undefined {
-  if (dedicated?.pod && isReady(dedicated.pod) && !isDraining(dedicated.pod)) return dedicated.pod;
-  const sorted = [...candidates].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-  const pick = sorted[fnv1a32(workspace.metadata.uid) % sorted.length];
-  // An older agent would ignore `restoreFrom`, and create an empty directory.
-  if (pick && workspace.spec.restoreFrom && agentVersionOf(pick) < agentVersions.savedWorkspaces) return undefined;
-  return pick && (areOutdated || awaitsMorePods(pick)) && !hasPassed(endOfGrowthWait(workspace)) ? undefined : pick;
-}
 
 /** Determines why the bound Pod no longer holds the files. Returns undefined if it still does, or if there never was one. */
 export function lossOfPod(

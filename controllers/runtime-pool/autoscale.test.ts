@@ -59,7 +59,7 @@ const plan = (change: Partial<SeenScaled>) =>
   timed(now, (time) =>
     autoscale(
       {
-        ...{ policy, capacity: { runs: 4, gpu: 1 }, waiting: [], podsForWorkspaces: 0 },
+        ...{ policy, capacity: { runs: 4, gpu: 1 }, waiting: [], isBinding: false },
         ...{ current: pool([]), old: [], idleSince: observedMarks(change.current?.pods ?? []), ...change },
       },
       time,
@@ -90,8 +90,11 @@ const cases: Record<string, [Partial<SeenScaled>, ...string[]]> = {
   ],
   "Runs that must share a Pod get one Pod": [{ waiting: times(9, withAffinity("runAffinity", "x", "x")) }, "grow 1"],
   "a Run that waits for another Run adds no Pod": [{ waiting: times(1, withAffinity("runAffinity", "x", "y")) }],
-  "a Pending workspace needs one Pod": [{ podsForWorkspaces: 1 }, "grow 1"],
-  "waiting jobs get their Pods in one step": [{ current: pool([pod("a")]), podsForWorkspaces: 4 }, "grow 4"],
+  "a Pending workspace needs one Pod": [{ isBinding: true }, "grow 1"],
+  "the next step of a job leaves no capacity for a waiting job": [
+    { current: pool([{ ...pod("a"), booked: [plainRequest({ runs: 4 })] }]), waiting: [plainRequest({ runs: 1 })] },
+    "grow 2",
+  ],
   "a rollout replaces each working Pod": [{ old: [pool([pod("x", { runs: 1 }), pod("y")])] }, "grow 2"],
   "an idle Pod is kept until its timeout": [{ current: pool([pod("a")]) }],
   "an idle Pod is marked after its timeout": [{ current: pool([pod("a")]), idleSince: timedOut }, "retire a"],
@@ -113,7 +116,7 @@ const cases: Record<string, [Partial<SeenScaled>, ...string[]]> = {
   ],
   "a marked Pod is reused instead of adding one": [{ current: pool([settled]), waiting: times(1) }, "undrain a"],
   "a Pod that its ReplicaSet is deleting is not reused": [{ current: pool([settled], 0), waiting: times(1) }],
-  "no Pod is removed while a workspace is being bound": [{ current: pool([settled, pod("b")]), podsForWorkspaces: 1 }],
+  "no Pod is removed while a workspace is being bound": [{ current: pool([settled, pod("b")]), isBinding: true }],
   "no Pod is removed while a busy Pod is not ready": [
     { current: pool([settled, pod("b", { runs: 1, ready: false })]) },
   ],

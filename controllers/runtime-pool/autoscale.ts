@@ -6,7 +6,7 @@ import type { Autoscaling } from "#api/runtimes.ts";
 import { isReady } from "#controllers/pods.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
-import { pack, plainRequest, type Request } from "./demand.ts";
+import { concat, pack, plainRequest, type Request } from "./demand.ts";
 import {
   drainingSince,
   isGone,
@@ -21,6 +21,8 @@ import {
 export interface ScaledPod extends PoolPod {
   /** The unfinished Runs that are assigned to the Pod. */
   readonly runs: readonly Request[];
+  /** The next steps of the jobs on the Pod. New jobs cannot take their capacity. */
+  readonly booked?: readonly Request[];
   /** Whether the Pod holds a workspace that is in use or may be used again. Only a finished job's workspace is never used again. */
   readonly hasLiveWorkspace: boolean;
   /** Whether the Pod holds any workspace, including one that is about to be deleted. */
@@ -41,8 +43,8 @@ export interface SeenScaled {
   readonly capacity: Amounts;
   /** The waiting Runs that any shared Pod could take. */
   readonly waiting: Iterable<Request>;
-  /** The number of Pods that the workspaces need before they are bound, or 0 if no workspace is waiting. */
-  readonly podsForWorkspaces: number;
+  /** Whether a workspace is bound as soon as a suitable Pod is ready. */
+  readonly isBinding: boolean;
   readonly current: { readonly set: ReplicaSet; readonly pods: readonly ScaledPod[] } | undefined;
   readonly old: Seen["old"];
   /** The size of the pool before a rollout removed old Pods to free capacity. */
@@ -138,7 +140,7 @@ function demandOf(seen: SeenScaled, pods: readonly ScaledPod[]): { needed: Set<S
   const { minReplicas, maxReplicas, spareSlots } = seen.policy;
   const spare = Array<Request>(spareSlots).fill(plainRequest({ runs: 1 }));
   const counts = pack(
-    pods.map(({ runs }) => runs),
+    pods.map(({ runs, booked = [] }) => [...runs, ...booked]),
     concat(seen.waiting, spare),
     seen.capacity,
     maxReplicas,
@@ -149,21 +151,16 @@ function demandOf(seen: SeenScaled, pods: readonly ScaledPod[]): { needed: Set<S
   const replaced = seen.old.flatMap((old) => old.pods).filter((one) => !isGone(one) && takesWork(one)).length;
   const floor = Math.min(
     maxReplicas,
-    Math.max(minReplicas, replaced, seen.rolloutReplicas ?? 0, seen.podsForWorkspaces),
+    Math.max(minReplicas, replaced, seen.rolloutReplicas ?? 0, seen.isBinding ? 1 : 0),
   );
   for (const one of pods) if (needed.size + added < floor) needed.add(one);
   return { needed, missing: Math.max(added, floor - needed.size) };
 }
 
-/** Reads only as much of a long backlog as the caller needs. */
-function* concat(...lists: readonly Iterable<Request>[]): Generator<Request, void, void> {
-  for (const list of lists) yield* list;
-}
-
 /** Whether lowering the replica count would delete only Pods that have no work. */
-function canShrink({ current, podsForWorkspaces }: SeenScaled, living: readonly ScaledPod[]): boolean {
+function canShrink({ current, isBinding }: SeenScaled, living: readonly ScaledPod[]): boolean {
   // A binding that is in flight may have chosen a Pod just before it was marked.
-  if (podsForWorkspaces > 0 && living.some(({ pod }) => isReady(pod))) return false;
+  if (isBinding && living.some(({ pod }) => isReady(pod))) return false;
   // The ReplicaSet has Pods that the cache does not show yet.
   if ((current?.set.status?.replicas ?? 0) > living.length) return false;
   // A ReplicaSet deletes Pods that are not ready first, whatever their deletion cost.

@@ -20,7 +20,6 @@ import { type ReconcileTimer, reconcileTime } from "#kube/reconcile-time.ts";
 import { hash8 } from "#util/hash.ts";
 import { jsonEqual } from "#util/json.ts";
 import { autoscale, type SeenScaled } from "./autoscale.ts";
-import type { Backlog } from "./backlog.ts";
 import { claimsOf } from "./claims.ts";
 import { observeConfinement, withConfinement } from "./confinement.ts";
 import { confinementReportOf, watchConfinement } from "./confinement-watch.ts";
@@ -43,7 +42,7 @@ import { observeStartup } from "./startup.ts";
 import { statusOf } from "./status.ts";
 import { observeStuckPods } from "./stuck-pods.ts";
 import { withSudo } from "./sudo.ts";
-import { poolUsage } from "./usage.ts";
+import { type Demand, poolUsage } from "./usage.ts";
 import { withContainers } from "./workspace-containers.ts";
 
 /** A status that differs only in its counts of Runs and slots is written at most this often. */
@@ -163,8 +162,8 @@ export function createRuntimePool(
     const time = reconcileTime(clock.now());
     const { template, hash } = templateOf(runtime);
     const { split, ...seen } = gather(runtime, hash);
-    const backlog = usage.backlogOf(runtime, time);
-    const { replicas, plans: shared } = planShared(runtime, seen, backlog, time);
+    const demand = usage.demandOf(runtime, time);
+    const { replicas, plans: shared } = planShared(runtime, seen, demand, time);
     const [sizing, ...others] = shared;
     const plans: Plan[] = split && sizing ? [withCordoned(sizing, split, time), ...others] : shared;
     if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeQuota(split?.actual.set, time));
@@ -232,7 +231,8 @@ export function createRuntimePool(
         [...isolated.sets, ...cordoned],
       ),
       usedSlots: runs.reduce((sum, { requests }) => sum + (requests.runs ?? 0), 0),
-      ...usage.waitingOf(runtime, backlog),
+      waitingRuns: demand.waitingRuns,
+      waitingForPods: demand.waitingForPods,
     };
     const again = await writeStatus(key, runtime, withConfinement(status, confinement, time.now));
     // No event reports that a rejected write would now succeed.
@@ -292,7 +292,7 @@ export function createRuntimePool(
   function planShared(
     runtime: Runtime,
     seen: Seen & Pick<SeenScaled, "current">,
-    { waiting }: Backlog,
+    { waiting, isBinding }: Demand,
     time: ReconcileTimer,
   ) {
     const key = keyOf(runtime);
@@ -302,11 +302,10 @@ export function createRuntimePool(
       return { replicas: seen.replicas, plans: [observe(seen, time)] };
     }
     const capacity = capacityOf(runtime.spec) ?? {};
-    const podsForWorkspaces = usage.podsForWorkspaces(runtime);
     const idleSince = unneededSince.get(key) ?? new Map();
     const isShort = seen.old.length > 0 && rolloutOf(seen).shortage > 0;
     const rolloutReplicas = isShort ? runtime.status?.rolloutReplicas : undefined;
-    const plan = autoscale({ ...seen, rolloutReplicas, policy, capacity, waiting, podsForWorkspaces, idleSince }, time);
+    const plan = autoscale({ ...seen, rolloutReplicas, policy, capacity, waiting, isBinding, idleSince }, time);
     unneededSince.set(key, new Map(plan.idleSince));
     return { replicas: plan.replicas, plans: [plan, observeOld({ ...seen, replicas: plan.replicas }, time)] };
   }

@@ -117,3 +117,8 @@ function indexLabels(bins: readonly Bin[]): LabelIndex {
   }
   return index;
 }
+
+/** Reads only as much of a long backlog as the caller needs. */
+export function* concat(...lists: readonly Iterable<Request>[]): Generator<Request, void, void> {
+  for (const list of lists) yield* list;
+}

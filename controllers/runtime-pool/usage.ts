@@ -4,18 +4,28 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
+import { capacityOf } from "#api/runtimes.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import type { Informers } from "#controllers/informers.ts";
-import { isOfFinishedJob, isOfRunningJob, isPending, podsForJobs } from "#controllers/persistent-workspace/jobs.ts";
+import { isOfFinishedJob, isOfRunningJob } from "#controllers/persistent-workspace/jobs.ts";
 import { cordonTimeOf } from "#controllers/pods.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
-import type { ScaledPod } from "./autoscale.ts";
-import { type Backlog, Backlogs } from "./backlog.ts";
-import type { Request } from "./demand.ts";
+import type { ScaledPod, SeenScaled } from "./autoscale.ts";
+import { Backlogs } from "./backlog.ts";
+import { concat, fitsInto, type Request } from "./demand.ts";
+import { workspaceDemandOf } from "./workspace-demand.ts";
+
+/** The work that is waiting for a Runtime. */
+export interface Demand extends Pick<SeenScaled, "waiting" | "isBinding"> {
+  readonly waitingRuns: number;
+  readonly waitingForPods: number;
+}
 
 const isSaved = ({ status }: PersistentWorkspace) => status?.save?.archive !== undefined;
+
+const isUnassigned = ({ status }: Run) => status?.assignedPodUID === undefined;
 
 /** The cache omits the mode of a function, but a function is `Ready` as soon as it has started. */
 const isTask = ({ spec, status }: Run) =>
@@ -70,6 +80,13 @@ export function poolUsage(informers: Informers) {
       hasTask: runs.some(isTask),
       runs: runs.map(requestOf),
       // These are evaluated only on demand, because thousands of workspaces may be waiting for their TTL.
+      get booked() {
+        return informers.workspaces
+          .byIndex("pod", key)
+          .filter((one) => isOfRunningJob(one) && !isSaved(one))
+          .flatMap((one) => informers.runs.byIndex("workspace", keyOf(one)).find(isUnassigned) ?? [])
+          .map(requestOf);
+      },
       get holdsWorkspace() {
         return holds((one) => isLive(one) && !isSaved(one) && (isUsed(one) || isOfRunningJob(one) || needsSave(one)));
       },
@@ -88,25 +105,18 @@ export function poolUsage(informers: Informers) {
     };
   }
 
-  const sharedWorkspaces = (runtime: Runtime) =>
-    informers.workspaces.byIndex("runtime", keyOf(runtime)).filter((one) => !isDedicated(one));
-
-  /** Returns the number of Pods that the workspaces need before they are bound, or 0 if no workspace is waiting. */
-  function podsForWorkspaces(runtime: Runtime): number {
-    const workspaces = sharedWorkspaces(runtime);
-    return workspaces.some(isPending) ? Math.max(1, podsForJobs(runtime, workspaces)) : 0;
+  function demandOf(runtime: Runtime, time: ReconcileTimer): Demand {
+    const backlog = backlogs.of(runtime, time);
+    const { firstRuns, immediate } = workspaceDemandOf(informers, runtime, time.now);
+    const capacity = capacityOf(runtime.spec) ?? {};
+    const fitting = firstRuns.map(requestOf).filter(({ requests }) => fitsInto(capacity, requests));
+    return {
+      waiting: { [Symbol.iterator]: () => concat(fitting, backlog.waiting) },
+      isBinding: immediate + fitting.length > 0,
+      waitingRuns: pendingRuns.get(keyOf(runtime)) ?? 0,
+      waitingForPods: backlog.count + fitting.length + immediate,
+    };
   }
 
-  /** Returns the status fields that count the waiting work. */
-  function waitingOf(runtime: Runtime, backlog: Backlog) {
-    const unbound = sharedWorkspaces(runtime).filter(isPending);
-    return { waitingRuns: pendingRuns.get(keyOf(runtime)) ?? 0, waitingForPods: backlog.count + unbound.length };
-  }
-
-  return {
-    poolPod,
-    backlogOf: (runtime: Runtime, time: ReconcileTimer) => backlogs.of(runtime, time),
-    podsForWorkspaces,
-    waitingOf,
-  };
+  return { poolPod, demandOf };
 }

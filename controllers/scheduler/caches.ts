@@ -67,10 +67,17 @@ export function objectsOf(caches: Caches): Objects {
 
 // Fields that scheduling does not read are dropped, because a Run can have a 256 KiB script and there can be 100,000 Runs.
 
+const schedulingAnnotations = new Set<string>([
+  annotations.submitter,
+  annotations.shareGroup,
+  annotations.sequence,
+  annotations.handoffSeconds,
+]);
+
 export function trimRun(run: Run): Run {
   const { source, env = [], artifactInputs, mode, ...spec } = run.spec;
   const { annotations: all = {}, ...metadata } = run.metadata;
-  const share = Object.entries(all).filter(([key]) => key === annotations.submitter || key === annotations.shareGroup);
+  const share = Object.entries(all).filter(([key]) => schedulingAnnotations.has(key));
   const { inline: _inline, ...origin } = source ?? {};
   const references = env.filter(({ valueFrom }) => valueFrom !== undefined);
   return {

@@ -11,7 +11,7 @@ interface Listing {
 }
 
 /**
- * The first Runs of the blocked classes that are waiting for capacity, in fair order. Runs with the same topic, size and
+ * The first Runs of the blocked classes that are waiting for capacity, in fair order. Runs with the same topic, size, standing and
  * waiting reason form one line. If the first Run of a line does not fit on a Pod, none of them does, so a free slot does not
  * require examining thousands of classes that differ only in their workspaces.
  */
@@ -31,7 +31,8 @@ export class CapacityLines {
     if (old !== undefined && old.head === head && old.waiting === waiting) return;
     if (old !== undefined) this.#delete(cls, old);
     if (head === undefined || waiting === undefined) return;
-    const key = stableJson([head.run.requests, head.run.exclusive, waiting.reason, waiting.hopeless]);
+    const { requests, exclusive, standing = null } = head.run;
+    const key = stableJson([requests, exclusive, standing, waiting.reason, waiting.hopeless]);
     this.#listings.set(cls, { head, waiting, key });
     for (const topic of topicsOf(waiting)) {
       const lines = this.#lines.get(topic) ?? new Map<string, FairOrder<Entry>>();

@@ -1,12 +1,12 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { group, labels } from "#api/labels.ts";
-import { listedKeys } from "#api/references.ts";
+import { keyOf } from "#api/meta.ts";
 import { capacityOf } from "#api/runtimes.ts";
-import { describeStore } from "#api/store-location.ts";
 import { reservationOf } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { jsonEqual } from "#util/json.ts";
+import type { Bookings } from "./bookings.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Objects } from "./objects.ts";
 import { type PodView, podKey, viewPod } from "./pod-view.ts";
@@ -14,6 +14,7 @@ import type { Pool } from "./pool.ts";
 import type { Slot } from "./slot.ts";
 import type { RuntimeView, World } from "./snapshot.ts";
 import { podsTopic, podTopic, runtimeTopic, type Topic, workspaceTopic } from "./topics.ts";
+import { promisedFeatures } from "./up-to-date.ts";
 import { poolKey } from "./workload.ts";
 
 /** Notified of changes that may unblock waiting Runs, either in one pool or in all pools of a namespace. */
@@ -29,11 +30,13 @@ export interface Waker {
 export class ClusterView implements World {
   readonly #objects: Objects;
   readonly #ledger: Ledger;
+  readonly #bookings: Bookings;
   readonly #waker: Waker;
 
-  constructor(objects: Objects, ledger: Ledger, waker: Waker) {
+  constructor(objects: Objects, ledger: Ledger, bookings: Bookings, waker: Waker) {
     this.#objects = objects;
     this.#ledger = ledger;
+    this.#bookings = bookings;
     this.#waker = waker;
   }
 
@@ -91,6 +94,7 @@ export class ClusterView implements World {
   workspaceChanged(old: PersistentWorkspace | undefined, next: PersistentWorkspace | undefined): void {
     const metadata = (next ?? old)?.metadata;
     if (metadata === undefined || jsonEqual(old && bindingOf(old), next && bindingOf(next))) return;
+    this.#bookings.refresh(keyOf({ metadata }));
     // Wake the whole namespace, because a Run that names a different Runtime than its workspace waits in that other Runtime's
     // pool.
     this.#waker.wakeNamespace(metadata.namespace ?? "", workspaceTopic(metadata.name));
@@ -112,6 +116,7 @@ export class ClusterView implements World {
   }
 
   #podTurned(view: PodView): void {
+    this.#bookings.podChanged(view.key);
     this.#waker.wakePool(view.pool, podsTopic);
     this.#waker.wakePool(view.pool, podTopic(view.key));
   }
@@ -126,10 +131,8 @@ function viewRuntime(runtime: Runtime): RuntimeView {
     uid: runtime.metadata.uid,
     deleting: runtime.metadata.deletionTimestamp !== undefined,
     capacity: capacityOf(runtime.spec) ?? {},
-    references: listedKeys(runtime.spec),
-    store: describeStore(runtime.spec.artifactStore),
+    ...promisedFeatures(runtime.spec),
     ...(runtime.spec.autoscaling !== undefined && { packs: true }),
-    ...(runtime.spec.confinement === "Required" && { requiresConfinement: true }),
   };
 }
 
@@ -139,6 +142,7 @@ function bindingOf({ metadata, spec, status }: PersistentWorkspace) {
     uid: metadata.uid,
     deleting: metadata.deletionTimestamp !== undefined,
     specRuntime: spec.runtime,
+    hasTtl: spec.ttlSecondsAfterUnused !== undefined,
     phase: status?.phase,
     runtime: status?.runtime,
     boundPodUID: status?.boundPodUID,

@@ -2,11 +2,12 @@ import { backoff } from "#kube/backoff.ts";
 import type { Cancel } from "#kube/ports.ts";
 import type { StatusError, TransportError } from "#kube/transport.ts";
 import { type CacheDeps, createCaches, objectsOf } from "./caches.ts";
-import { Engine, type Task, type WriteResult } from "./engine.ts";
+import { Engine } from "./engine.ts";
 import type { Plugins } from "./framework.ts";
 import { lateListing } from "./late-listing.ts";
 import { newCounters, type SchedulerMetrics } from "./metrics.ts";
 import { defaultPlugins } from "./plugins.ts";
+import type { Task, WriteResult } from "./task.ts";
 import { write } from "./writer.ts";
 
 export interface SchedulerDeps extends CacheDeps {

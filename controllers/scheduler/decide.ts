@@ -1,7 +1,7 @@
 import { explain, noRefusals, refusedByLabels, type Waiting } from "./explain.ts";
 import type { Plugins, Refusal, Verdict } from "./framework.ts";
 import { load, type Slot } from "./slot.ts";
-import { podsOfCohort, type Snapshot, takeSnapshot, type World } from "./snapshot.ts";
+import { isPacked, podsOfCohort, type Snapshot, takeSnapshot, type World } from "./snapshot.ts";
 import type { Workload } from "./workload.ts";
 
 /**
@@ -31,7 +31,7 @@ export function decide(run: Workload, world: World, plugins: Plugins, only?: rea
   const counts = new Map<Refusal, number>();
   const fitting: Slot[] = [];
   let holdable: Slot | undefined;
-  for (const pod of only ?? candidates(snapshot)) {
+  for (const pod of only ?? candidates(snapshot, isPacked(run, snapshot))) {
     const verdict = firstVerdict(plugins, run, pod, snapshot);
     if (verdict === undefined) {
       if (fitting.push(pod) === maxCompared) break;
@@ -63,7 +63,7 @@ function firstVerdict(plugins: Plugins, run: Workload, pod: Slot, snapshot: Snap
 }
 
 /** Yields the eligible Pods in the order in which they are tried. Most Runs can use any Pod, but some are limited to a few. */
-function* candidates({ pool, workspace, affinity, runtime }: Snapshot): Generator<Slot, void, void> {
+function* candidates({ pool, workspace, affinity }: Snapshot, packs: boolean): Generator<Slot, void, void> {
   if (workspace?.kind === "bound") {
     yield workspace.slot;
     return;
@@ -76,7 +76,7 @@ function* candidates({ pool, workspace, affinity, runtime }: Snapshot): Generato
   // Preferred Pods come first, because the search stops before it has seen every Pod.
   const wished = new Set(affinity.preferred.flatMap(({ pods }) => [...pods.keys()]));
   yield* known(wished);
-  for (const slot of runtime?.packs ? pool.fullestFirst() : pool.byLoad()) if (!wished.has(slot.key)) yield slot;
+  for (const slot of packs ? pool.fullestFirst() : pool.byLoad()) if (!wished.has(slot.key)) yield slot;
 
   function* known(keys: Iterable<string>): Generator<Slot, void, void> {
     for (const key of keys) {

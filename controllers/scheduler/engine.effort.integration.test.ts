@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { maxCompared } from "./decide.ts";
-import type { Task } from "./engine.ts";
 import { defaultPlugins } from "./plugins.ts";
+import type { Task } from "./task.ts";
 import { crowd, decideAll, shapes } from "./testing/crowd.ts";
 
 const size = { pods: 300, runs: 1500 };

@@ -2,6 +2,7 @@ import { requiredAgentVersion } from "#api/agent-version.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { isTerminal } from "#api/runs.ts";
 import { jsonEqual } from "#util/json.ts";
+import { Bookings } from "./bookings.ts";
 import { Claims, claimMs } from "./claims.ts";
 import { ClusterView, type Waker } from "./cluster-view.ts";
 import { type Decision, decide, lacksOnlyCapacity } from "./decide.ts";
@@ -10,7 +11,7 @@ import type { Waiting } from "./explain.ts";
 import type { Plugins } from "./framework.ts";
 import { type Change, Ledger } from "./ledger.ts";
 import type { Counters } from "./metrics.ts";
-import type { Objects } from "./objects.ts";
+import type { Objects, Times } from "./objects.ts";
 import type { Intent } from "./observe.ts";
 import { Pauses } from "./pauses.ts";
 import { podKey } from "./pod-view.ts";
@@ -21,6 +22,7 @@ import { Queue } from "./queue.ts";
 import { Reports } from "./reports.ts";
 import { classKey, type Entry, type RunClass } from "./run-class.ts";
 import { canUse, type Slot } from "./slot.ts";
+import type { Task, WriteResult } from "./task.ts";
 import { affinityTopic, capacityTopic, podTopic } from "./topics.ts";
 import { helps, type Workload, workloadOf } from "./workload.ts";
 
@@ -34,35 +36,6 @@ const maxFruitless = 32;
 const reportAgainMs = 1000;
 
 /**
- * A write for the caller to perform. Until {@link Engine.finished} is called, the engine ignores the Run, except for reports of
- * why it is waiting.
- */
-export interface Task {
-  readonly run: Workload;
-  readonly intent: Intent;
-  /** For an assignment, the version of the agent that writes the next status. */
-  readonly agentVersion?: number;
-}
-
-export type WriteResult =
-  /** The status was written and the cache shows it. */
-  | { readonly kind: "written" }
-  /** The Run has changed since the decision was made. If set, `version` is known to be outdated. */
-  | { readonly kind: "superseded"; readonly version?: string | undefined }
-  /** The status was written, but the cache does not show it yet. `version` is the previous version. */
-  | { readonly kind: "unseen"; readonly version: string | undefined }
-  /** The write failed, and did not take effect. */
-  | { readonly kind: "failed" };
-
-/** The part of the two clocks that decisions need. */
-export interface Times {
-  /** Milliseconds since the epoch, for timestamps in objects. */
-  now(): number;
-  /** Used for all durations that the engine measures. */
-  monotonic(): number;
-}
-
-/**
  * The scheduler's core, without any I/O. The caller reports every object change and asks for the next write. All
  * decisions are made here, sequentially. The state is updated incrementally and can be rebuilt from the caches.
  */
@@ -74,6 +47,7 @@ export class Engine implements Waker {
   readonly #counters: Counters;
   readonly #ledger = new Ledger();
   readonly #queue = new Queue();
+  readonly #bookings: Bookings;
   readonly #reports: Reports;
   /** The state of each unfinished Run. */
   readonly #workloads = new Map<string, Workload>();
@@ -91,7 +65,11 @@ export class Engine implements Waker {
     this.#plugins = plugins;
     this.#times = times;
     this.#counters = counters;
-    this.view = new ClusterView(objects, this.#ledger, this);
+    this.#bookings = new Bookings(objects, this.#ledger, times, {
+      capacityFreed: (key) => this.#freed(key),
+      standingChanged: (uid) => this.#review(uid),
+    });
+    this.view = new ClusterView(objects, this.#ledger, this.#bookings, this);
     this.#reports = new Reports(this.#queue);
   }
 
@@ -129,8 +107,9 @@ export class Engine implements Waker {
       const cameBack = old?.metadata.uid === run.uid && old.status?.phase === "Scheduled";
       const delay = cameBack ? bounceDelay(next.status) : 0;
       if (delay > 0) this.#pauses.pause(run.uid, this.#times.monotonic() + delay);
-      if (!this.#busy.has(run.uid)) this.#route(next, run);
     }
+    this.#bookings.runChanged(run, next);
+    if (!active && !this.#busy.has(run.uid)) this.#route(next, run);
   }
 
   /**
@@ -162,7 +141,12 @@ export class Engine implements Waker {
    * @param reports as for {@link next}
    */
   nextDue(reports: boolean): number | undefined {
-    const dues = [this.#sleeping.next(), this.#claims.next(), reports ? this.#reports.nextDue() : undefined];
+    const dues = [
+      this.#sleeping.next(),
+      this.#claims.next(),
+      this.#bookings.nextDue(),
+      reports ? this.#reports.nextDue() : undefined,
+    ];
     return dues.reduce(
       (first, due) => (due !== undefined && (first === undefined || due < first) ? due : first),
       undefined,
@@ -190,11 +174,13 @@ export class Engine implements Waker {
     if (outcome.kind === "superseded" && outcome.version !== undefined) {
       this.#pauses.awaitNewer(uid, outcome.version, now);
     }
+    this.#bookings.writeFinished(run, outcome);
     this.#review(uid);
   }
 
-  /** Re-evaluates a Run from its current state in the cache. */
+  /** Re-evaluates a Run from its current state in the cache, unless it has a write in flight. */
   #review(uid: string): void {
+    if (this.#busy.has(uid)) return;
     const run = this.#workloads.get(uid);
     const object = run && this.#objects.run(run.key);
     if (run === undefined || object?.metadata.uid !== uid) return;
@@ -235,7 +221,12 @@ export class Engine implements Waker {
   }
 
   #enqueue(object: Run, run: Workload, now: number): void {
-    const entry = this.#queue.add(run, now);
+    const queued = this.#bookings.queued(run);
+    if (queued === undefined) {
+      this.#unqueue(run.uid);
+      return;
+    }
+    const entry = this.#queue.add(queued, now);
     this.#reports.seen(entry, object.status, now);
     // The Run may use a Pod that is reserved for a later Run, even though the rest of its class was rejected.
     const held = this.#ledger.holding > 0 && entry.cls?.waiting !== undefined && entry.cls.head() === entry;
@@ -268,16 +259,26 @@ export class Engine implements Waker {
       this.#block(entry, decision);
       return undefined;
     }
-    const { view, key } = decision.slot;
-    const object = this.#objects.run(run.key);
-    if (view === undefined || object?.metadata.uid !== run.uid) {
-      this.#unqueue(run.uid); // it was deleted, and its event has yet to arrive
+    return this.#place(entry, decision.slot);
+  }
+
+  /** Takes the capacity for a Run, and returns the write that records the choice. */
+  #place(entry: Entry, { view, key }: Slot): Task | undefined {
+    const run = this.#workloads.get(entry.run.uid);
+    const object = this.#objects.run(entry.run.key);
+    if (view === undefined || run === undefined || object?.metadata.uid !== run.uid) {
+      this.#unqueue(entry.run.uid); // it was deleted, and its event has yet to arrive
       return undefined;
     }
     this.#busy.add(run.uid);
     this.#queue.notePlaced(entry, key, maxOvertaken);
     this.#unqueue(run.uid);
+    if (entry.run.standing === "first") {
+      this.#bookings.assume(run, view.uid);
+      return { run, intent: { kind: "nominate", podUID: view.uid } };
+    }
     this.#apply(this.#ledger.assume(run, key, (object.status?.assignmentEpoch ?? 0) + 1));
+    this.#bookings.runChanged(run, object);
     return { run, intent: { kind: "assign", pod: view.name, podUID: view.uid }, agentVersion: view.agentVersion };
   }
 
@@ -343,11 +344,12 @@ export class Engine implements Waker {
     return report && { run: report.run, intent: { kind: "wait", reason: report.reason, message: report.message } };
   }
 
-  /** Handles Runs whose back-off is over, and Runs that have been unclaimed for too long. */
+  /** Handles expired bookings, Runs whose back-off is over, and Runs that have been unclaimed for too long. */
   #awake(): void {
     const now = this.#times.monotonic();
+    this.#bookings.refreshDue(now);
     for (let uid = this.#sleeping.take(now); uid !== undefined; uid = this.#sleeping.take(now)) {
-      if (!this.#busy.has(uid)) this.#review(uid);
+      this.#review(uid);
     }
     for (let uid = this.#claims.take(now); uid !== undefined; uid = this.#claims.take(now)) {
       this.#urgent.set(uid, { kind: "takeBack", epoch: this.#claims.epochOf(uid) ?? 0 });
@@ -370,11 +372,13 @@ export class Engine implements Waker {
   }
 
   #left(uid: string): void {
+    const run = this.#workloads.get(uid);
     this.#unqueue(uid);
     this.#urgent.delete(uid);
     this.#workloads.delete(uid);
     this.#pauses.forget(uid);
     this.#claims.forget(uid);
+    if (run !== undefined) this.#bookings.runLeft(run);
     this.#apply(this.#ledger.forget(uid));
   }
 

@@ -3,7 +3,7 @@ import type { WaitingReason } from "#api/reasons.ts";
 import { withoutCohort } from "./filters/run-affinity.ts";
 import { withoutWorkspace } from "./filters/workspace.ts";
 import type { Refusal } from "./framework.ts";
-import type { Slot } from "./slot.ts";
+import { couldFit, type Slot } from "./slot.ts";
 import { podsOfCohort, type Snapshot } from "./snapshot.ts";
 import {
   affinityTopic,
@@ -64,9 +64,7 @@ export function explain(run: Workload, snapshot: Snapshot, refusals: Refusals): 
   }
 
   const { reason: found, lasting, tally } = summarize(pool.size, refusals, workspace !== undefined);
-  // Autoscaling starts no Pod for a Run that is too large, so the missing Pod is not the cause.
-  const isTooLarge = found === "NoReadyPods" && runtime.packs && exceeds(run.requests, runtime.capacity);
-  const reason = isTooLarge ? "InsufficientCapacity" : found;
+  const reason = reasonBySize(run, snapshot, found);
   const byLabels = refusedByLabels(refusals.counts.keys());
   const topics =
     workspace === undefined ? poolTopics(snapshot) : [workspaceTopic(workspace.name), podTopic(workspace.slot.key)];
@@ -94,6 +92,19 @@ export function explain(run: Workload, snapshot: Snapshot, refusals: Refusals): 
       return waiting(reason, `Runtime ${run.runtime} has no ready Pod${tally}`, all);
     }
   }
+}
+
+/** Corrects the reason of a Run that is larger than the Runtime's Pods. */
+function reasonBySize(run: Workload, { runtime, pool }: Snapshot, found: WaitingReason): WaitingReason {
+  const isFirst = run.standing === "first";
+  if (exceeds(run.requests, runtime?.capacity ?? {})) {
+    // No Pod starts for a Run that is too large, so the missing Pod is not the cause.
+    return found === "NoReadyPods" && (runtime?.packs || isFirst) ? "InsufficientCapacity" : found;
+  }
+  if (!isFirst || found !== "InsufficientCapacity") return found;
+  // If only the Runtime's next Pods are large enough, no other work is in the way.
+  const isLargeEnough = (pod: Slot) => pod.view?.availability === "available" && couldFit(pod, run.requests);
+  return pool.byLoad().some(isLargeEnough) ? found : "NoReadyPods";
 }
 
 /** Returns the topics for free capacity on any Pod, or only on the cohort's Pods. */

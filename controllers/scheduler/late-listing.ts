@@ -5,9 +5,9 @@ import type { Informer } from "#kube/informer.ts";
 import type { Logger } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound, StatusError, TransportError } from "#kube/transport.ts";
-import type { Task, WriteResult } from "./engine.ts";
 import { podKey } from "./pod-view.ts";
 import type { World } from "./snapshot.ts";
+import type { Task, WriteResult } from "./task.ts";
 import { isApiFailure } from "./writer.ts";
 
 export interface ListingDeps {
@@ -23,11 +23,12 @@ export interface ListingDeps {
  * Prevents assigning a Run to a Pod that lacks a Secret, a ConfigMap or an artifact store only because the cached Runtime is
  * stale. The Run may have been admitted against a newer Runtime, so this reads the Runtime from the API server and
  * records it for the next decision. If the Runtime still does not list the object, no Pod will ever have it, and the
- * agent reports that on the Run. A Run in a workspace has no other Pod to wait for. Returns undefined if the assignment
+ * agent reports that on the Run. A Run in a bound workspace has no other Pod to wait for. Returns undefined if the assignment
  * can proceed.
  */
 export async function lateListing({ run, intent }: Task, deps: ListingDeps): Promise<WriteResult | undefined> {
-  if (intent.kind !== "assign" || run.workspace !== undefined) return undefined;
+  const choosesPod = intent.kind === "nominate" || (intent.kind === "assign" && run.workspace === undefined);
+  if (!choosesPod) return undefined;
   const pod = deps.world.slot(podKey(run.namespace, intent.podUID))?.view;
   const lacking = run.references.filter((one) => !pod?.references.includes(one));
   const lacksStore = run.usesStore && pod?.store === undefined;

@@ -1,6 +1,6 @@
 import { type PodView, podKey } from "./pod-view.ts";
 import { Pool } from "./pool.ts";
-import { emptySlot, type Slot } from "./slot.ts";
+import { type Booking, emptySlot, type Slot } from "./slot.ts";
 import type { Workload } from "./workload.ts";
 
 /** A charge that was added to or removed from a Pod. Runs that wait for this change can be woken. */
@@ -107,6 +107,24 @@ export class Ledger {
   /** The Run has ended or was deleted. */
   forget(runUID: string): readonly Change[] {
     return this.#discharge(this.#charges.get(runUID));
+  }
+
+  isCharged(runUID: string): boolean {
+    return this.#charges.has(runUID);
+  }
+
+  /** Sets capacity aside for the next Run of a workspace. */
+  book(workspaceKey: string, booking: Booking): void {
+    const slot = this.#slotOf(booking.podKey);
+    slot.bookings.set(workspaceKey, booking);
+    this.#replace(slot);
+  }
+
+  unbook(workspaceKey: string, booking: Booking): void {
+    const slot = this.#slotOf(booking.podKey);
+    slot.bookings.delete(workspaceKey);
+    this.#replace(slot);
+    this.#dropIfUnknown(slot);
   }
 
   /** Reserves a Pod for a waiting Run. A Run holds at most one Pod, and a Pod is held for at most one Run. */
@@ -222,7 +240,7 @@ export class Ledger {
   }
 
   #dropIfUnknown(slot: Slot): void {
-    if (slot.view === undefined && slot.runs.size === 0) this.#slots.delete(slot.key);
+    if (slot.view === undefined && slot.runs.size === 0 && slot.bookings.size === 0) this.#slots.delete(slot.key);
   }
 
   #dropIfEmpty(poolKey: string): void {

@@ -7,7 +7,7 @@ export interface SchedulerMetrics {
   readonly decisionMs: number;
   readonly slowestDecisionMs: number;
   /** The number of status writes, by type. */
-  readonly written: Readonly<Record<"assign" | "wait" | "cancel" | "invalid" | "takeBack", number>>;
+  readonly written: Readonly<Record<"assign" | "nominate" | "wait" | "cancel" | "invalid" | "takeBack", number>>;
   /** The numbers of writes that conflicted and that failed. */
   readonly conflicts: number;
   readonly failures: number;
@@ -28,7 +28,7 @@ export function newCounters() {
     waited: 0,
     decisionMs: 0,
     slowestDecisionMs: 0,
-    written: { assign: 0, wait: 0, cancel: 0, invalid: 0, takeBack: 0 },
+    written: { assign: 0, nominate: 0, wait: 0, cancel: 0, invalid: 0, takeBack: 0 },
     conflicts: 0,
     failures: 0,
     woken: 0,

@@ -12,3 +12,11 @@ export interface Objects {
   /** Returns the Pods that are labelled with the Runtime. `poolKey` is `namespace/runtime`. */
   podsOf(poolKey: string): Iterable<Pod>;
 }
+
+/** The part of the two clocks that decisions need. */
+export interface Times {
+  /** Milliseconds since the epoch, for timestamps in objects. */
+  now(): number;
+  /** Used for all durations that the engine measures. */
+  monotonic(): number;
+}

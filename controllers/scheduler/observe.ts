@@ -9,6 +9,7 @@ import { invalidRequests } from "./policies/pending.ts";
 /** The scheduler's decision about a Run. The statechart checks it against the Run's current state when the write begins. */
 export type Intent =
   | { readonly kind: "assign"; readonly pod: string; readonly podUID: string }
+  | { readonly kind: "nominate"; readonly podUID: string }
   | { readonly kind: "wait"; readonly reason: WaitingReason; readonly message: string }
   | { readonly kind: "cancel" }
   | { readonly kind: "invalid" }
@@ -35,6 +36,8 @@ export const schedulerObservers: Observers<typeof runMachine, Seen> = {
   },
   ASSIGN: ({ run, intent, now }) =>
     intent.kind === "assign" && !isDeleted(run) ? { pod: intent.pod, podUID: intent.podUID, now } : undefined,
+  NOMINATE: ({ run, intent }) =>
+    intent.kind === "nominate" && !isDeleted(run) ? { podUID: intent.podUID } : undefined,
   WAIT: ({ run, intent, now }, status) => {
     // The scheduler does not place a Run during its back-off, so such a reason is from before the last attempt.
     if (intent.kind !== "wait" || isDeleted(run) || !isDue(status, now)) return undefined;

@@ -6,12 +6,14 @@ import { isolation } from "./filters/isolation.ts";
 import { podAvailable } from "./filters/pod-available.ts";
 import { references } from "./filters/references.ts";
 import { runAffinity } from "./filters/run-affinity.ts";
+import { upToDate } from "./filters/up-to-date.ts";
 import { workspacePod } from "./filters/workspace.ts";
 import type { Plugins } from "./framework.ts";
 import { leastLoaded } from "./scores/least-loaded.ts";
 import { mostLoaded } from "./scores/most-loaded.ts";
 import { preferredAffinity } from "./scores/preferred-affinity.ts";
 import { responsive } from "./scores/responsive.ts";
+import { unbooked } from "./scores/unbooked.ts";
 
 /**
  * Capacity is the last filter. A Pod that it rejects has passed all other filters, so freeing capacity on that Pod can
@@ -26,8 +28,9 @@ export const defaultPlugins: Plugins = {
     confinement,
     artifactStore,
     references,
+    upToDate,
     runAffinity,
     capacity,
   ],
-  scores: [responsive, preferredAffinity, leastLoaded, mostLoaded],
+  scores: [responsive, unbooked, preferredAffinity, leastLoaded, mostLoaded],
 };

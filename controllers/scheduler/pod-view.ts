@@ -7,9 +7,10 @@ import { referenceKey } from "#api/references.ts";
 import { capacityOf } from "#api/runtimes.ts";
 import { describeStore } from "#api/store-location.ts";
 import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf } from "#controllers/pods.ts";
-import type { Pod, ReplicaSet } from "#kube/builtin.ts";
+import type { Pod, PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
 import { storeOfPod } from "#stores/descriptors.ts";
 import { parseJson } from "#util/json.ts";
+import type { PodFeatures } from "./up-to-date.ts";
 import { poolKey } from "./workload.ts";
 
 /**
@@ -23,7 +24,7 @@ import { poolKey } from "./workload.ts";
 export type Availability = "available" | "draining" | "notReady" | "deleting" | "ended" | "foreign";
 
 /** The properties of a Runtime Pod that scheduling needs. */
-export interface PodView {
+export interface PodView extends PodFeatures {
   /** `namespace/uid`, so that a later Pod with the same name has a different key. */
   readonly key: string;
   readonly namespace: string;
@@ -39,13 +40,6 @@ export interface PodView {
   readonly isolated?: true;
   /** The isolated Pod is reserved for a workspace. */
   readonly reserved?: true;
-  /** The Pod is ready only if it confines its Runs. */
-  readonly requiresConfinement?: true;
-  /** Keys of the Secrets and ConfigMaps that its agent can read. */
-  readonly references: readonly string[];
-  /** The location of the artifact store that its agent uses. */
-  readonly store?: string | undefined;
-  readonly agentVersion: number;
 }
 
 export const podKey = (namespace: string | undefined, uid: string): string => `${namespace ?? ""}/${uid}`;
@@ -91,7 +85,14 @@ export function viewPod(
     capacity: capacityOfPod(pod),
     ...(isIsolated(pod) && { isolated: true }),
     ...(isIsolated(pod) && reservationOf(setOf(pod, replicaSet)) !== undefined && { reserved: true }),
-    ...(pod.metadata.labels?.[labels.confinement] === "Required" && { requiresConfinement: true }),
+    ...featuresOfPod(pod),
+  };
+}
+
+export function featuresOfPod(pod: PodTemplateSpec): PodFeatures {
+  return {
+    ...(pod.metadata?.labels?.[labels.confinement] === "Required" && { requiresConfinement: true }),
+    serviceAccountName: identityOfPod(pod)?.serviceAccountName,
     references: referencesOfPod(pod),
     store: describeStore(storeOfPod(pod)),
     agentVersion: agentVersionOf(pod),

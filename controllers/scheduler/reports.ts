@@ -117,7 +117,15 @@ export class Reports {
     const written = this.#written.get(run.uid);
     if (cls?.waiting === undefined || written === undefined) return false;
     const { reason, message, hopeless } = cls.waiting;
-    const state = { reason, message, hopeless, interactive: run.interactive, since, reasonSince: cls.reasonSince };
+    const state = {
+      reason,
+      message,
+      hopeless,
+      interactive: run.interactive,
+      isFirst: run.standing === "first",
+      since,
+      reasonSince: cls.reasonSince,
+    };
     const report = reportWaiting(state, written, now);
     switch (report.kind) {
       case "nothing":

@@ -114,6 +114,8 @@ export function classKey(run: Workload, withLabels = false): string {
     run.requests,
     run.exclusive,
     run.workspace ?? null,
+    run.standing ?? null,
+    run.acceptsOutdatedPod ?? false,
     run.references,
     run.store ?? run.usesStore,
     run.agentVersion,

@@ -1,6 +1,29 @@
 import type { Amounts } from "#api/quantity.ts";
 import type { PodView } from "./pod-view.ts";
-import { outranks, type Workload } from "./workload.ts";
+import { outranks, type Standing, type Workload } from "./workload.ts";
+
+/**
+ * Capacity that is set aside for the next Run of a workspace:
+ * - `nominated`: the Pod was chosen for the workspace's first Run
+ * - `handedOff`: the previous Run has left its capacity to the next Run
+ * - `awaited`: a returning Run is waiting for capacity that may still be in use
+ */
+export interface Booking {
+  readonly kind: "nominated" | "handedOff" | "awaited";
+  readonly podKey: string;
+  readonly requests: Amounts;
+}
+
+/**
+ * The bookings that a Run must leave free. An ordinary Run may start between two Runs of a sequence, because the sequence may have
+ * created that Run and be about to wait for it.
+ */
+const respectedBookings: Readonly<Record<Standing | "ordinary", readonly Booking["kind"][]>> = {
+  first: ["nominated", "handedOff", "awaited"],
+  returning: ["nominated", "handedOff"],
+  ordinary: ["nominated"],
+  booked: [],
+};
 
 /** A Pod's capacity and the Runs that are charged to it. Only the ledger modifies it. */
 export interface Slot {
@@ -12,6 +35,8 @@ export interface Slot {
   readonly used: Map<string, number>;
   /** Active and reserved Runs by UID. */
   readonly runs: Map<string, Workload>;
+  /** The bookings by workspace key. They are not included in `used`. */
+  readonly bookings: Map<string, Booking>;
   /** How many of `runs` need the Pod exclusively. */
   exclusive: number;
   /** The waiting Run for which the Pod is reserved. Only Runs that outrank it can also use the Pod. */
@@ -30,6 +55,7 @@ export function emptySlot(key: string): Slot {
     view: undefined,
     used: new Map(),
     runs: new Map(),
+    bookings: new Map(),
     exclusive: 0,
     heldFor: undefined,
     unresponsive: false,
@@ -47,26 +73,38 @@ export function couldFit(slot: Slot, requests: Amounts): boolean {
 /**
  * Whether the Pod has enough free capacity for the Run now. This checks every resource, and that a Run with `isolation:
  * Pod` is alone.
+ * @param standing decides which bookings count as used
  */
-export function fits(slot: Slot, run: Workload): boolean {
+export function fits(slot: Slot, run: Workload, standing: Standing | undefined = run.standing): boolean {
   const capacity = slot.view?.capacity;
   if (capacity === undefined || slot.exclusive > 0 || (run.exclusive && slot.runs.size > 0)) return false;
   const { requests } = run;
   for (const name in requests) {
     const amount = requests[name] ?? 0;
-    if (amount > 0 && (slot.used.get(name) ?? 0) + amount > (capacity[name] ?? 0)) return false;
+    if (amount > 0 && amountTaken(slot, name, standing) + amount > (capacity[name] ?? 0)) return false;
   }
   return true;
+}
+
+function amountTaken(slot: Slot, resource: string, standing: Standing | "ordinary" = "ordinary"): number {
+  let amount = slot.used.get(resource) ?? 0;
+  for (const { kind, requests } of slot.bookings.values()) {
+    if (respectedBookings[standing].includes(kind)) amount += requests[resource] ?? 0;
+  }
+  return amount;
 }
 
 /** Whether the Pod has enough free capacity for the Run and is not reserved for an earlier Run. */
 export function canUse(slot: Slot, run: Workload): boolean {
   const { heldFor } = slot;
-  return fits(slot, run) && (heldFor === undefined || heldFor.uid === run.uid || outranks(run, heldFor));
+  if (!fits(slot, run)) return false;
+  // The reservation waits for the bookings to end, so their Runs must not wait for the reservation.
+  if (run.standing === "booked" || run.standing === "returning") return true;
+  return heldFor === undefined || heldFor.uid === run.uid || outranks(run, heldFor);
 }
 
 /**
- * Returns the largest used share of any resource, from 0 to 1, or above 1 if the Pod is overcommitted. With `extra`, includes
+ * Returns the largest used or booked share of any resource, from 0 to 1, or above 1 if the Pod is overcommitted. With `extra`, includes
  * that Run.
  */
 export function load(slot: Slot, extra?: Workload): number {
@@ -75,7 +113,7 @@ export function load(slot: Slot, extra?: Workload): number {
   let most = 0;
   for (const name in capacity) {
     const have = capacity[name] ?? 0;
-    const used = (slot.used.get(name) ?? 0) + (extra?.requests[name] ?? 0);
+    const used = amountTaken(slot, name, "first") + (extra?.requests[name] ?? 0);
     const share = have > 0 ? used / have : used > 0 ? 1 : 0;
     if (share > most) most = share;
   }

@@ -3,23 +3,26 @@ import type { Amounts } from "#api/quantity.ts";
 import type { Selector } from "./label-selector.ts";
 import type { Pool } from "./pool.ts";
 import type { Slot } from "./slot.ts";
+import type { PodFeatures } from "./up-to-date.ts";
 import type { Weighted, Workload } from "./workload.ts";
 import { type ResolvedWorkspace, resolveWorkspace } from "./workspace.ts";
 
 /** The properties of a Runtime that scheduling needs. */
-export interface RuntimeView {
+export interface RuntimeView extends PodFeatures {
   readonly uid: string;
   readonly deleting: boolean;
   /** The capacity of each Pod, according to the Runtime's spec. */
   readonly capacity: Amounts;
-  /** Keys of the Secrets and ConfigMaps that its Runs may refer to. */
-  readonly references: readonly string[];
-  /** The location of the artifact store in the Runtime's spec. */
-  readonly store?: string | undefined;
   /** Set if the Runtime has autoscaling. Its Runs go to the fullest Pods, so that other Pods can become idle. */
   readonly packs?: true;
-  readonly requiresConfinement?: true;
 }
+
+/**
+ * Whether the Run prefers the fullest Pod. A first Run chooses for a whole sequence of Runs. Unless it requests memory, the size of
+ * that sequence is unknown, so it prefers the emptiest Pod. Ties go to the same Pod, which still lets a quiet pool shrink.
+ */
+export const isPacked = (run: Workload, { runtime }: Snapshot): boolean =>
+  runtime?.packs === true && (run.standing !== "first" || (run.requests.memory ?? 0) > 0);
 
 /** A required term and the Pods that satisfy it. With `seed`, every Pod satisfies it, because the Run may start the cohort. */
 export interface AffinityTerm {
@@ -52,7 +55,7 @@ export function podsOfCohort({ required }: AffinityView): ReadonlyMap<string, nu
 export interface Snapshot {
   readonly runtime: RuntimeView | undefined;
   readonly pool: Pool;
-  /** Absent when the Run names no workspace. */
+  /** Absent when the Run is not tied to a workspace. */
   readonly workspace: ResolvedWorkspace | undefined;
   readonly affinity: AffinityView;
 }

@@ -22,6 +22,14 @@ export interface Affinity {
   readonly preferredAnti: readonly Weighted[];
 }
 
+/**
+ * How the next Run of a workspace relates to the capacity that is booked on Pods (see `bookings.ts`):
+ * - `first`: it chooses the Pod of its workspace, and needs capacity that is not booked
+ * - `returning`: its sequence gave up its capacity, and is ahead of first Runs on the workspace's Pod
+ * - `booked`: capacity is booked for it
+ */
+export type Standing = "first" | "returning" | "booked";
+
 /** The properties of a Run that scheduling depends on, apart from its status. */
 export interface Workload {
   readonly uid: string;
@@ -38,7 +46,14 @@ export interface Workload {
   readonly exclusive: boolean;
   /** Whether the Run is a session or a function, whose creator is waiting for it to become ready. */
   readonly interactive: boolean;
+  /** The workspace that ties the Run to a Pod. It is undefined while the Run's standing is `first`. */
   readonly workspace: string | undefined;
+  /** Set only in the queue. */
+  readonly standing?: Standing;
+  /** Set on a first Run that has waited too long for an up-to-date Pod. */
+  readonly acceptsOutdatedPod?: boolean;
+  /** How long its capacity stays booked for the workspace's next Run. It is 0 outside a group. */
+  readonly handoffMs: number;
   readonly priority: number;
   /** The user whose share of the pool the Run uses. Runs without a recorded submitter have an empty string. */
   readonly submitter: string;
@@ -94,6 +109,7 @@ export function workloadOf(run: Run, arrival: number): Workload {
     submitter: run.metadata.annotations?.[annotations.submitter] ?? "",
     group,
     sequence: group === "" ? 0 : Number(sequence) || 0,
+    handoffMs: group === "" ? 0 : handoffMsOf(run),
     createdAt: parseTime(creationTimestamp) ?? 0,
     arrival,
     affinity: affinityOf(run),
@@ -102,6 +118,13 @@ export function workloadOf(run: Run, arrival: number): Workload {
     store: mode?.task?.chunk?.store,
     agentVersion: requiredAgentVersion(run),
   };
+}
+
+const maxHandoffSeconds = 60;
+
+function handoffMsOf({ metadata }: Run): number {
+  const seconds = Number(metadata.annotations?.[annotations.handoffSeconds]) || 0;
+  return Math.min(seconds, maxHandoffSeconds) * 1000;
 }
 
 function affinityOf(run: Run): Affinity {

@@ -13,8 +13,8 @@ import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
 import { exponentialDelay } from "#util/backoff.ts";
-import type { Task, WriteResult } from "./engine.ts";
 import { schedulerObservers } from "./observe.ts";
+import type { Task, WriteResult } from "./task.ts";
 
 /** The delay before resending a write that got no response, in milliseconds. It doubles each time, up to the limit. */
 const againMs = { first: 1000, most: 16_000 } as const;
@@ -140,8 +140,9 @@ async function findOut(before: Run, task: Task, deps: WriterDeps): Promise<Write
   return { kind: "failed" };
 }
 
-/** Whether the newer version's history includes this assignment. It does not matter for other writes, which reserve nothing. */
+/** Whether the newer version's history includes this assignment or nomination. It does not matter for other writes, which reserve nothing. */
 function isOwnWrite(before: Run, live: Run, { intent }: Task): boolean {
+  if (intent.kind === "nominate") return live.status?.nominatedPodUID === intent.podUID;
   if (intent.kind !== "assign") return true;
   const epoch = (before.status?.assignmentEpoch ?? 0) + 1;
   return (live.status?.assignmentEpoch ?? 0) >= epoch;

@@ -25,7 +25,7 @@ import { findChildren, isCacheStale } from "./children/lookup.ts";
 import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./children/names.ts";
 import { createGroups } from "./concurrency/groups.ts";
 import { moveEvents } from "./job/move-events.ts";
-import { debounceMs, isRoutine, isWide } from "./pace.ts";
+import { debounceMs, idlesSlot, isRoutine, isWide } from "./pace.ts";
 import { advancing } from "./run/advance.ts";
 import { type EarlierWork, type ObservedState, planIn, type Source } from "./run/context.ts";
 import { deprecatedUse } from "./run/deprecated-fields.ts";
@@ -51,6 +51,8 @@ interface RunState {
   readonly refused: Map<string, string>;
   /** When the run became wide, by the monotonic clock. Undefined if it was not wide after the last reconcile. */
   wideSince?: number | undefined;
+  /** The number of unfinished jobs that had a Pod in the last reconcile. */
+  placedJobs?: number;
 }
 
 /** Creates the controller that advances every WorkflowRun through its graph. It is the only writer of WorkflowRun status. */
@@ -92,7 +94,12 @@ export function createWorkflowRunController(
         if (retryByCaller(next, child)) controller.enqueue(keyOf(child));
     } else if (old?.metadata.uid !== undefined) forget(old.metadata.uid);
   });
-  informers.runs.onChange((old, next) => wakeOwner(next ?? old, isRoutine(old, next)));
+  informers.runs.onChange((old, next) => {
+    const owner = ownerOf(next);
+    if (owner !== undefined && idlesSlot(next, states.get(owner.uid)?.placedJobs ?? 0))
+      controller.enqueue(`${next?.metadata.namespace}/${owner.name}`);
+    else wakeOwner(next ?? old, isRoutine(old, next));
+  });
   informers.batches.onChange((old, next) => wakeOwner(next ?? old));
   informers.workspaces.onChange((old, next) => wakeOwner(next ?? old));
   informers.pods.onChange((old, next) => {
@@ -236,6 +243,7 @@ export function createWorkflowRunController(
       return undefined;
     }
     const state = stateOf(uid);
+    state.placedJobs = ownWorkspaces.filter((one) => lacksTtl(one) && one.status?.phase === "Bound").length;
     const ownChildren = informers.workflowRuns.byIndex("owner", uid);
     const ownBatches = informers.batches.byIndex("owner", uid);
     state.firstSeenTimes = new Map(

@@ -8,7 +8,7 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { job, step } from "#test/model/arrangements/workflow-stage.ts";
 import { jobContextOf, ownedRun, planWith } from "#test/model/situations/job-objects.ts";
 import { runtime } from "#test/support/large-workflows.ts";
-import { backlogOf } from "./job/backlog.ts";
+import { backlogOf, executingAfterMs, queueKey } from "./job/backlog.ts";
 import { isRoutine } from "./pace.ts";
 import { ifOwned } from "./run/context.ts";
 import { createThrottle, expectingMs, quietMs } from "./throttle.ts";
@@ -57,26 +57,39 @@ test("a reconcile is postponed only for a Run that is created, scheduled or star
   fc.assert(property, { numRuns: 300, unbiased: true });
 });
 
-test("the backlog counts the steps in transit, and the steps without a slot if no other Pod is ready", () => {
+test("the backlog counts the steps in transit, and the jobs without a Pod if the pool cannot grow", () => {
   const base = jobContextOf({ phase: "Waiting" }, { plan: planWith(job([step("test")])) });
+  const unbound = {
+    metadata: { name: "blocked", uid: "w" },
+    spec: { runtime: "bash", bindingMode: "WaitForFirstRun" },
+  } as const;
+  const workspaces = new Map([["blocked", { kind: "owned", object: unbound } as const]]);
+  const firstSeenTimes = new Map([["child", base.now - executingAfterMs]]);
   const property = fc.property(
     fc.array(fc.record({ state: states, inAction: fc.boolean() })),
     fc.nat(3),
-    (steps, readyReplicas) => {
+    (steps, desiredReplicas) => {
       const jobs = steps.map(({ inAction }, index): JobStatus => {
         const script = { name: "test", phase: "Running", runName: `run-${index}` } as const;
         return { phase: "Running", steps: [inAction ? { name: "action", phase: "Running", steps: [script] } : script] };
       });
       const runs = new Map(
-        steps.map(({ state }, n) => [`run-${n}`, ownedRun(`run-${n}`, statuses[state], { runtime: "bash" })]),
+        steps.map(({ state }, n) => [
+          `run-${n}`,
+          ownedRun(`run-${n}`, statuses[state], { workspace: { name: state } }),
+        ]),
       );
-      const work = backlogOf({ ...base, runs, runtimeOf: () => ({ ...runtime, status: { readyReplicas } }) }, jobs);
+      const spec = { ...runtime.spec, autoscaling: { maxReplicas: 2 } };
+      const runtimeOf = () => ({ ...runtime, spec, status: { desiredReplicas } });
+      const work = backlogOf({ ...base, runs, workspaces, firstSeenTimes, runtimeOf }, jobs);
       let result = work.next();
       while (!result.done) result = work.next();
       const count = (...wanted: string[]) => steps.filter(({ state }) => wanted.includes(state)).length;
       expect(result.value).toEqual({
         inTransit: count("new", "scheduled", "finished"),
-        waitingForSlot: new Map(count("blocked") > 0 && readyReplicas <= 1 ? [["bash", count("blocked")]] : []),
+        waitingForSlot: new Map(
+          count("blocked") > 0 && desiredReplicas >= 2 ? [[queueKey("bash", undefined), count("blocked")]] : [],
+        ),
       });
     },
   );

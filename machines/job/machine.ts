@@ -8,6 +8,7 @@ import { pausesCleanup } from "../work/cleanup.ts";
 import { failsToStart } from "../work/start.ts";
 import { endsQueued, unlessCleanupJob } from "./cancel.ts";
 import { leavesPod, movesBetweenSteps, savesAtGate, staysOnPod } from "./move.ts";
+import { joinsQueue, leavesQueue } from "./queue.ts";
 import { repeat, repeatStopped } from "./retry.ts";
 import { jobSetup } from "./setup.ts";
 import { awaitsGroup, awaitsNeeds, awaitsSlot, failsByIf, finished, skipsByIf } from "./start.ts";
@@ -80,7 +81,7 @@ export const jobMachine = jobSetup.createMachine({
       },
     },
     Running: {
-      description: "The steps are running in order.",
+      description: "The steps are running in order. The job gets its Pod when the first step can start.",
       on: {
         STEPS: [
           {
@@ -98,6 +99,7 @@ export const jobMachine = jobSetup.createMachine({
             meta: { writer: "controller" },
           },
         ],
+        QUEUE_SEEN: [joinsQueue, leavesQueue],
         STEPS_FINISHED: [
           {
             guard: { type: "failedWithAttemptsLeft", params: ({ event }) => event },
@@ -147,6 +149,7 @@ export const jobMachine = jobSetup.createMachine({
           description: "The gate is no longer waiting.",
           meta: { writer: "controller" },
         },
+        QUEUE_SEEN: leavesQueue,
         CANCEL: {
           target: "Stopping",
           ...unlessCleanupJob(updates.askToEnd),
@@ -182,6 +185,7 @@ export const jobMachine = jobSetup.createMachine({
             "A step has stopped as requested, or a cleanup step has started, changed status or been skipped.",
           meta: { writer: "controller" },
         },
+        QUEUE_SEEN: leavesQueue,
         STEPS_ENDED: [
           {
             guard: { type: "stoppedOnRequest", params: ({ event }) => event },

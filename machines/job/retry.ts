@@ -16,7 +16,8 @@ export function repeat(fields: JobFields, event: Why<Reason> & RetryFacts): JobF
   const { reason, message, retry = { attempts: 1, backoffMs: 0 }, now } = event;
   const { collision: _collision, artifacts: _artifacts, workflowRunName: _child, batchName: _batch, ...kept } = fields;
   const { savedFiles: _files, moves: _moves, cannotMove: _problem, ...unmoved } = kept;
-  const ended = { attempt: 1, ...withStart(unmoved, event) };
+  const { queuedSince: _since, queuedMs: _queuedMs, ...unqueued } = unmoved;
+  const ended = { attempt: 1, ...withStart(unqueued, event) };
   const { startTime: _start, stopTime: _time, pauseTime: _pause, attempt, steps, ...rest } = ended;
   return {
     ...rest,

@@ -7,6 +7,7 @@ import { type ChainEvent, chainGuards, hasFailed, hasStopped, type StepsFinished
 import { type CleanupFacts, cleanupGuards, type SuspensionEvent } from "../work/cleanup.ts";
 import { hasStepToStart, isActive, noStepEnded } from "../work/derive.ts";
 import { type MoveEvent, moveGuards } from "./move.ts";
+import { type QueueFacts, queueTimeGuards } from "./queue.ts";
 import {
   type CommonJobEvent,
   hasAttemptsLeft,
@@ -33,6 +34,8 @@ export type JobEvent =
   | { type: "DUE"; now: number }
   /** The steps as their statecharts left them, and the artifacts of the child Runs that succeeded since the last event. */
   | { type: "STEPS"; steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }
+  /** What the first step is waiting for. */
+  | ({ type: "QUEUE_SEEN" } & QueueFacts)
   | ChainEvent
   | MoveEvent
   | SuspensionEvent
@@ -80,6 +83,7 @@ export const jobSetup = setup({
     ...moveGuards,
     ...needsGuards,
     ...queueGuards,
+    ...queueTimeGuards,
     /** At least 56 started jobs are waiting instead of executing, and the job has no concurrency group that it would block. */
     backlogIsFull: (_, { backlog, inGroup }: { backlog: number; inGroup: boolean }) =>
       backlog >= maxBacklog && !inGroup,

@@ -102,12 +102,20 @@ export const persistentWorkspaceMachine = setup({
           description: "The workspace's dedicated Pod cannot start, so the workspace is never bound.",
           meta: { writer: "controller", reason: "PodStartFailed" },
         },
+        TTL_SEEN: {
+          guard: { type: "unusedForTTL", params: ({ event }) => event },
+          target: "Released",
+          actions: [write(updates.expire), "requestDeletion"],
+          description: "The workspace has waited for its first Run for its whole TTL, so it is deleted.",
+          meta: { writer: "controller", reason: "TTLExpired" },
+        },
         BIND: [
           {
             guard: { type: "hasFinalizer", params: ({ event }) => event },
             target: "Bound",
             actions: write(updates.bind),
-            description: "The controller has chosen a Pod, and records its name and UID.",
+            description:
+              "The controller records the name and UID of the Pod. With `WaitForFirstRun`, the scheduler has nominated that Pod.",
             meta: { writer: "controller", reason: "Bound" },
           },
           {
@@ -121,7 +129,10 @@ export const persistentWorkspaceMachine = setup({
           guard: { type: "waitReasonChanged", params: ({ event }) => event },
           actions: write(updates.wait),
           description: "No Pod is available to bind to. The status reports the reason.",
-          meta: { writer: "controller", reason: ["NoReadyRuntimePods", "RuntimeNotFound"] },
+          meta: {
+            writer: "controller",
+            reason: ["NoReadyRuntimePods", "RuntimeNotFound", "WaitingForFirstRun", "InsufficientCapacity"],
+          },
         },
       },
     },

@@ -12,7 +12,10 @@ export { conditionChanged } from "../lib/conditions.ts";
 /** A workspace's status without its phase. */
 export type WorkspaceFields = Omit<PersistentWorkspaceStatus, "phase">;
 
-export type UnboundReason = Extract<Reason, "NoReadyRuntimePods" | "RuntimeNotFound">;
+export type UnboundReason = Extract<
+  Reason,
+  "NoReadyRuntimePods" | "RuntimeNotFound" | "WaitingForFirstRun" | "InsufficientCapacity"
+>;
 export type LoseReason = Extract<
   Reason,
   "BoundPodDeleted" | "BoundPodReplaced" | "BoundPodDeleting" | "BoundPodFailed"

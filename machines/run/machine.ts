@@ -21,6 +21,8 @@ export type LostReason = Extract<RunFailureReason, "PodDeleted" | "PodEvicted" |
 export type RunEvent =
   /** Scheduler: no Pod can accept the Run now, and the status should report why. */
   | { type: "WAIT"; reason: WaitingReason; message: string; now: number }
+  /** Scheduler: this Pod has capacity for the Run, whose workspace is not bound yet. */
+  | { type: "NOMINATE"; podUID: string }
   /** Scheduler: the Run is assigned to this Pod. */
   | { type: "ASSIGN"; pod: string; podUID: string; now: number }
   /** Scheduler: the Pod did not claim it in time. */
@@ -78,6 +80,8 @@ const base = setup({
     /** The waiting reason or its message differs from the stored status. */
     waitReasonChanged: ({ context }, waiting: { reason: string; message: string }) =>
       context.status.reason !== waiting.reason || context.status.message !== clip(waiting.message),
+    /** The Pod differs from the stored nomination. */
+    nominationChanged: ({ context }, { podUID }: { podUID: string }) => context.status.nominatedPodUID !== podUID,
     /** There is no backoff, or it is over. */
     isDue: ({ context }, { now }: { now: number }) => updates.isDue(context.status, now),
     /** The policy has an attempt left and selects the reason or the exit code. */
@@ -128,6 +132,13 @@ const statechart = base.createStateConfig({
           actions: write(updates.assignTo),
           description:
             "The scheduler has chosen a Pod. status.assignmentEpoch is incremented, and status.reason is cleared.",
+          meta: { writer: "scheduler" },
+        },
+        NOMINATE: {
+          guard: { type: "nominationChanged", params: ({ event }) => event },
+          actions: write(updates.nominate),
+          description:
+            "The scheduler has chosen a Pod for the first Run of a workspace. The Run is assigned once the workspace is bound.",
           meta: { writer: "scheduler" },
         },
         WAIT: {

@@ -43,7 +43,13 @@ export function wait(fields: RunFields, why: { reason: WaitingReason; message: s
   const { reason, now } = why;
   const message = clip(why.message);
   const condition = { type: "Scheduled", status: "False", reason, message } as const;
-  return { ...fields, reason, message, conditions: [...setCondition(fields.conditions, condition, now)] };
+  const { nominatedPodUID: _, ...rest } = fields;
+  return { ...rest, reason, message, conditions: [...setCondition(fields.conditions, condition, now)] };
+}
+
+/** Names the Pod to which the controller should bind the Run's workspace. */
+export function nominate(fields: RunFields, { podUID }: { podUID: string }): RunFields {
+  return { ...withoutWaitReason(fields), nominatedPodUID: podUID };
 }
 
 /** Assigns a Pod. The epoch distinguishes this assignment from every earlier one. */
@@ -168,9 +174,9 @@ function written({ outputs = {}, usage }: Results): Pick<RunFields, "outputs" | 
   return { ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }), ...(usage && { usage }) };
 }
 
-/** Removes the waiting reason from the status. */
+/** Removes the waiting reason and the nomination from the status. */
 function withoutWaitReason(fields: RunFields): RunFields {
-  const { reason: _reason, message: _message, conditions, ...rest } = fields;
+  const { reason: _reason, message: _message, nominatedPodUID: _pod, conditions, ...rest } = fields;
   const left = removeCondition(conditions, "Scheduled");
   return left.length === 0 ? rest : { ...rest, conditions: [...left] };
 }

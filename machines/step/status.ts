@@ -87,6 +87,8 @@ export function rename(fields: StepFields, { runName }: { runName: string }): St
 /** An observation of an unfinished Run. */
 export interface ChildObservation {
   readonly startTime: string;
+  /** The Run has just started after a wait in the queue, so `startTime` replaces the time of its creation. */
+  readonly hasLeftQueue?: boolean;
   /** The attempt number, if the Run has been retried. */
   readonly attempt?: number;
   /** The Run's `status.reason`, if it is waiting for something. */
@@ -95,9 +97,11 @@ export interface ChildObservation {
 }
 
 /** Whether {@link see} would change the status. */
-export function observationChanged(fields: StepFields, { attempt, reason, message }: ChildObservation): boolean {
+export function observationChanged(fields: StepFields, observation: ChildObservation): boolean {
+  const { startTime, hasLeftQueue = false, attempt, reason, message } = observation;
   return (
     !childWasObserved(fields) ||
+    (hasLeftQueue && fields.startTime !== startTime) ||
     fields.reason !== reason ||
     fields.message !== (message === undefined ? undefined : clip(message)) ||
     (attempt !== undefined && fields.attempt !== attempt)
@@ -109,7 +113,7 @@ export function see(fields: StepFields, event: ChildObservation): StepFields {
   return {
     ...withoutWaitReason(fields),
     ...(event.attempt !== undefined && { attempt: event.attempt }),
-    startTime: fields.startTime ?? event.startTime,
+    startTime: event.hasLeftQueue ? event.startTime : (fields.startTime ?? event.startTime),
     ...(event.reason !== undefined && { reason: event.reason }),
     ...(event.message !== undefined && { message: clip(event.message) }),
   };

@@ -4,6 +4,8 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 export interface WorkspaceFacts {
   readonly mode: PersistentWorkspace["spec"]["mode"];
   readonly phase: NonNullable<PersistentWorkspace["status"]>["phase"] | undefined;
+  /** No step has started in the workspace, so the next Run gives it a Pod. */
+  readonly awaitsFirstRun?: boolean;
 }
 
 interface StepFacts {
@@ -68,7 +70,7 @@ export function whyNotReusable(workspace: WorkspaceFacts | undefined): string | 
   if (workspace === undefined || workspace.phase === "Released") return "its workspace no longer exists";
   if (workspace.mode === "DedicatedPod") return "its workspace is deleted with its dedicated Pod";
   if (workspace.phase === "Lost") return "its Pod was lost, along with its files";
-  return workspace.phase === "Bound" ? undefined : "its workspace is not bound to a Pod";
+  return workspace.phase === "Bound" || workspace.awaitsFirstRun ? undefined : "its workspace is not bound to a Pod";
 }
 
 /** Decides for a job that may also start over, because the user has not asked to keep any of its work. */

@@ -7,7 +7,7 @@ import { setImmediate } from "node:timers/promises";
 import type { KubeObject } from "#api/meta.ts";
 import { Backlogs } from "#controllers/runtime-pool/backlog.ts";
 import { pack } from "#controllers/runtime-pool/demand.ts";
-import type { Task } from "#controllers/scheduler/engine.ts";
+import type { Task } from "#controllers/scheduler/task.ts";
 import { makePod, makeReplicaSet, makeRun, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import { crowd, decideAll, shapes } from "#controllers/scheduler/testing/crowd.ts";
 import type { FakeCluster } from "#controllers/scheduler/testing/fake-cluster.ts";

@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import { annotations } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { isMarkedForRemoval, podCheckMs } from "#api/retirement.ts";
-import { maxGrowthWaitMs } from "#controllers/persistent-workspace/jobs.ts";
 import { pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { calmWorld } from "./calm-world.ts";
 import { explainFailure } from "./failure.ts";
@@ -87,7 +86,7 @@ async function startJobs({ user }: World, count: number): Promise<void> {
 
 const boundPods = (world: World) => world.objects(persistentWorkspaces).flatMap(({ status }) => status?.boundPod ?? []);
 
-test.each([0, 1])("parallel jobs grow a pool of %i Pods, and bind by hash to the grown pool", async (minReplicas) => {
+test.each([0, 1])("parallel jobs grow a pool of %i Pods, and the new Pods take them", async (minReplicas) => {
   using calm = await calmWorld({ autoscaling: { ...fromZero.autoscaling, minReplicas } }, podStartMs);
   await calm.elapse(5000);
   const before = calm.pods().map(({ metadata }) => metadata.name);
@@ -98,24 +97,25 @@ test.each([0, 1])("parallel jobs grow a pool of %i Pods, and bind by hash to the
   expect(boundPods(calm.world)).toEqual([...before, ...before]);
   await calm.elapse(5000);
   expect(boundPods(calm.world)).toHaveLength(12);
-  expect(new Set(boundPods(calm.world)).size).toBeGreaterThanOrEqual(4);
+  expect(new Set(boundPods(calm.world)).size).toBe(6);
 });
 
-test("jobs do not wait for Pods beyond the maximum", async () => {
+test("jobs beyond the maximum wait without a Pod", async () => {
   using calm = await calmWorld({ autoscaling: { minReplicas: 1, maxReplicas: 1 } }, podStartMs);
   await startJobs(calm.world, 5);
   await calm.elapse(5000);
-  expect(boundPods(calm.world)).toHaveLength(5);
+  expect(boundPods(calm.world)).toHaveLength(2);
+  await calm.elapse(910_000);
+  expect(calm.world.object(workflowRuns, "ci")?.status?.phase).toBe("Succeeded");
 });
 
-test("jobs stop waiting for Pods that do not start in time", async () => {
+test("waiting jobs take Pods that are slow to start", async () => {
   using calm = await calmWorld({ autoscaling: { minReplicas: 1, maxReplicas: 10 } }, 200_000);
   await calm.elapse(205_000);
   await startJobs(calm.world, 5);
-  await calm.elapse(maxGrowthWaitMs - 5000);
-  expect(boundPods(calm.world)).toHaveLength(2);
-  await calm.elapse(10_000);
+  await calm.elapse(205_000);
   expect(boundPods(calm.world)).toHaveLength(5);
+  expect(new Set(boundPods(calm.world)).size).toBe(3);
 });
 
 test("a Run that is assigned to a Pod during its removal runs once, on another Pod", async () => {

@@ -78,6 +78,7 @@ test.each<JobSpec>([{ steps }, { batch }])(
     expect(JSON.stringify(statusOf(calm.world)?.jobs?.a)).toContain(
       "the request for memory 4.1Gi can never fit, because a Pod of Runtime bash offers 4Gi",
     );
+    expect(calm.pods()).toEqual([]);
   },
 );
 

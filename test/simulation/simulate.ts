@@ -9,6 +9,7 @@ import { concurrencyRules } from "./guarantees/concurrency.ts";
 import { decisionRules } from "./guarantees/decisions.ts";
 import { discardedAttemptRules } from "./guarantees/discarded.ts";
 import { idlenessRule } from "./guarantees/idleness.ts";
+import { placementRules } from "./guarantees/placement.ts";
 import { progressProblem } from "./guarantees/progress.ts";
 import { resultRules } from "./guarantees/results.ts";
 import { retryRules } from "./guarantees/retries.ts";
@@ -124,6 +125,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     idleness,
     resultRules(world),
     timeoutRules(world),
+    placementRules(world),
     scheduledTimeRule(world),
     cleanupRules(world),
     retryRules(world),

@@ -1,5 +1,6 @@
 /** The jobs of a WorkflowRun as a tree: a matrix contains its instances, and a job that calls a Workflow contains that Workflow's jobs. */
 
+import { deadlineOf, type JobTimes } from "#api/job-times.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
@@ -99,8 +100,8 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
   const attempts = [...(caller?.attempts ?? []), attempt];
   const label = caller === undefined ? name : `${caller.label} › ${name}`;
   const timesOutAt = Math.min(
-    deadlineOf(status.startTime, planned?.timeout),
-    deadlineOf(owner.status?.startTime, owner.spec.timeout ?? planned?.workflowTimeout),
+    timeoutOf(status, planned?.timeout),
+    timeoutOf(owner.status, owner.spec.timeout ?? planned?.workflowTimeout),
     caller?.timesOutAt ?? never,
   );
   const position = { path, timesOutAt, label, attempts, isEarlier: isPinned || caller?.isEarlier === true };
@@ -135,8 +136,8 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
 
 const never = Number.POSITIVE_INFINITY;
 
-const deadlineOf = (startTime: string | undefined, timeout: string | undefined): number =>
-  (parseTime(startTime) ?? never) + (parseDuration(timeout) ?? never);
+const timeoutOf = (times: JobTimes | undefined, timeout: string | undefined): number =>
+  deadlineOf(times ?? {}, parseDuration(timeout)) ?? never;
 
 function namesOf(
   id: string,

@@ -76,7 +76,8 @@ function stepRows(job: JobNode, { start: ready, now, depth, isCritical }: Frame)
     const end = parseTime(step.completionTime) ?? now;
     const start = parseTime(step.startTime) ?? end;
     // An unfinished step has a reason only while its Run is waiting for something.
-    const isWaiting = step.runName === undefined || (!hasEnded(step.phase) && step.reason !== undefined);
+    const isPending = step.reason !== undefined || job.status.queuedSince !== undefined;
+    const isWaiting = step.runName === undefined || (!hasEnded(step.phase) && isPending);
     const spans = fillGaps(isWaiting ? [] : [{ kind: "running", start, end }], Math.min(previousEnd, start), end);
     previousEnd = end;
     return [{ job, step, depth, spans, isCritical }];

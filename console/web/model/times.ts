@@ -1,14 +1,10 @@
+import { type JobTimes, runningMsOf } from "#api/job-times.ts";
 import { parseTime } from "#util/time.ts";
 
-interface Times {
-  readonly startTime?: string;
-  readonly completionTime?: string;
-}
-
-/** Formats the time from the start to the end, or to now: `3s`, `2m 5s`, `1h 12m`. Empty before the start. */
-export function lasted({ startTime, completionTime }: Times, now: number): string {
-  const start = parseTime(startTime);
-  return start === undefined ? "" : span(Math.max(0, (parseTime(completionTime) ?? now) - start));
+/** Formats the running time until the end, or until now: `3s`, `2m 5s`, `1h 12m`. Empty before the start. */
+export function lasted(times: JobTimes, now: number): string {
+  const ms = runningMsOf(times, now);
+  return ms === undefined ? "" : span(ms);
 }
 
 /** Formats a duration in milliseconds, with a precision that suits a reader. */

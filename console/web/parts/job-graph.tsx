@@ -1,3 +1,4 @@
+import { shownPhase } from "#api/job-times.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { hasFailed, matrixValues } from "#sdk/workflows/failures.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
@@ -48,7 +49,7 @@ export function Edges({ graph }: Pick<Props, "graph">) {
 
 function JobBox({ job, selected, href }: { readonly job: PlacedJob } & Omit<Props, "graph">) {
   const { id, status, instances, x, y, width, height } = job;
-  const phase = status?.phase ?? "Waiting";
+  const phase = status === undefined ? "Waiting" : shownPhase(status);
   const isSelected = selected === id || instances.some(([instance]) => instance === selected);
   return (
     <div

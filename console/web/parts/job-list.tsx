@@ -1,4 +1,5 @@
 import { useEffect } from "preact/hooks";
+import { shownPhase } from "#api/job-times.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
 import { failuresFirst } from "../model/job-graph.ts";
 import { flatten, type JobNode } from "../model/job-tree.ts";
@@ -50,7 +51,7 @@ function JobItem({ job, ...props }: Props & { readonly job: JobNode }) {
   return (
     <li>
       <a href={links.to(job)} title={job.label} {...(job === selected && { "aria-current": "page" as const })}>
-        <PhaseSign phase={job.status.phase} />
+        <PhaseSign phase={shownPhase(job.status)} />
         <span class="name">{job.title}</span>
         {job.status !== job.latest && <small>attempt {job.status.attempt}</small>}
         <Duration of={job.status} />
@@ -69,9 +70,9 @@ function JobItem({ job, ...props }: Props & { readonly job: JobNode }) {
           {steps.map((one) => (
             <li key={one.path} class={one.path === one.name ? "step" : "step inner"}>
               <a href={links.to(job, one)} title={one.title} {...(one === step && { "aria-current": "step" as const })}>
-                <PhaseSign phase={one.phase} />
+                <PhaseSign phase={shownPhase(job.status, one)} />
                 <span class="name">{one.title}</span>
-                <Duration of={one} />
+                {shownPhase(job.status, one) !== "Queued" && <Duration of={one} />}
               </a>
             </li>
           ))}

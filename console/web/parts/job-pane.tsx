@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
 import { isFromArchive } from "#api/archive-api.ts";
+import { shownPhase } from "#api/job-times.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isUnconfirmed } from "#api/workflow-phases.ts";
 import { stepMessage } from "#api/workflow-summary.ts";
@@ -12,6 +13,7 @@ import type { JobNode } from "../model/job-tree.ts";
 import { objectPath, runPath } from "../model/paths.ts";
 import { numberIn, type RunLinks } from "../model/run-links.ts";
 import type { ShownStep } from "../model/steps.ts";
+import { span } from "../model/times.ts";
 import { rerunVerb, skipVerb } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { FailedItems, type ItemErrorsOf } from "./item-errors.tsx";
@@ -40,7 +42,7 @@ interface Props {
 /** One job: the log of one of its steps, the instances of its matrix, or the jobs of the Workflow that it calls. */
 export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, links, may, onAction }: Props) {
   const { namespace = "" } = run.metadata;
-  const { workflowRunName, batchName, outputs, cannotMove } = job.status;
+  const { workflowRunName, batchName, outputs, cannotMove, queuedSince, queuedMs } = job.status;
   const skip = may.start && !isLoading ? skipVerb(run, job, top) : undefined;
   const verbs = [skip, rerunVerb(run, job)].filter((verb) => verb !== undefined);
   const stepRun = useStepRun(namespace, step?.runName, isFromArchive(run));
@@ -55,9 +57,10 @@ export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, l
           {job.label}
           {step !== undefined && ` › ${step.title}`}
         </h2>
-        <Phase phase={(step ?? job.status).phase} />
+        <Phase phase={shownPhase(job.status, step)} />
         {step?.exitCode !== undefined && step.exitCode !== 0 && <span class="dim">exit code {step.exitCode}</span>}
         <Usage of={stepRun} />
+        {queuedMs !== undefined && <span class="dim">the job waited {span(queuedMs)} for capacity</span>}
         {step?.gate?.approvedBy !== undefined && <span>approved by {step.gate.approvedBy}</span>}
         {step?.gate?.rejectedBy !== undefined && <span>rejected by {step.gate.rejectedBy}</span>}
         {(step ?? job.status).continued && job.status.phase !== "Skipped" && (
@@ -74,6 +77,9 @@ export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, l
         {job.kind !== "matrix" && <JobAttempts job={job} step={step} links={links} />}
         {may.act && <Actions run={run} verbs={verbs} subject={job.label} onDone={onAction} />}
       </header>
+      {queuedSince !== undefined && (
+        <p class="notice">This job is waiting for a Pod with free capacity. Its timeout is paused.</p>
+      )}
       {cannotMove !== undefined && <p class="notice">This job cannot leave its Pod: {cannotMove}</p>}
       {showsScript && script !== undefined && (
         <section class="card script" aria-label="Script">

@@ -1,6 +1,7 @@
+import { type JobTimes, queuedMsOf } from "#api/job-times.ts";
 import { ticking } from "../browser/clock.ts";
 import { outage } from "../live/connection.ts";
-import { ago, lasted, localTime } from "../model/times.ts";
+import { ago, lasted, localTime, span } from "../model/times.ts";
 
 interface MomentProps {
   readonly time: string | undefined;
@@ -32,14 +33,11 @@ export function At({ time, withDate }: MomentProps & { readonly withDate?: boole
 /** Returns the current time. During an outage the time stops, because work that was running may have finished since. */
 export const lastKnownTime = (): number => outage.value?.since ?? ticking.value;
 
-interface Times {
-  readonly startTime?: string;
-  readonly completionTime?: string;
-}
-
-/** Shows how long something took, or has been running. */
-export function Duration({ of }: { readonly of: Times | undefined }) {
+/** Shows how long something took, has been running, or has been waiting for capacity. */
+export function Duration({ of }: { readonly of: JobTimes | undefined }) {
   if (of?.startTime === undefined) return null;
   // A finished duration no longer changes, so it is not re-rendered every second.
-  return <span class="time">{lasted(of, of.completionTime === undefined ? lastKnownTime() : 0)}</span>;
+  const now = of.completionTime === undefined ? lastKnownTime() : 0;
+  const text = of.queuedSince === undefined ? lasted(of, now) : `waiting ${span(queuedMsOf(of, now))}`;
+  return <span class="time">{text}</span>;
 }

@@ -37,7 +37,7 @@ const team = (value: string) => ({ labels: { team: value } });
 /** Builds Pod `p` with the given mounts, for a Runtime that lists the given objects. */
 const mounting = (has: readonly string[], lists: readonly string[]) => {
   const world = new SmallWorld({ ...makeView("p"), references: has });
-  world.bash = { uid: "uid-bash", deleting: false, capacity: { runs: 2 }, references: lists };
+  world.bash = { uid: "uid-bash", agentVersion: 0, deleting: false, capacity: { runs: 2 }, references: lists };
   return world;
 };
 const referring = (name: string, more: Partial<RunSpec> = {}) =>

@@ -8,6 +8,8 @@ export interface WaitState {
   readonly hopeless: boolean;
   /** The Run is a session or a function, so a person or a program is blocked until it is placed. */
   readonly interactive?: boolean;
+  /** The Run chooses the Pod of its workspace. Its owner times the wait by the reason, so an outdated reason must not stay. */
+  readonly isFirst?: boolean;
   /** When the Run started waiting. */
   readonly since: number;
   /** When the current reason first applied. */
@@ -33,9 +35,10 @@ export type Report =
  * different kinds catch up with each other. This avoids a needless write for a Run that arrives just before its Runtime. A
  * starting Pod takes seconds, and a full pool is normal for up to half a minute, unless the Run is interactive.
  */
-function delayOf({ reason, hopeless, interactive }: WaitState): number {
+function delayOf({ reason, hopeless, interactive, isFirst }: WaitState, written: Written): number {
   if (reason === "NoReadyPods") return 5000;
-  return reason === "InsufficientCapacity" && !hopeless && !interactive ? 30_000 : 200;
+  const isUrgent = hopeless || interactive || (isFirst && written.reason === "NoReadyPods");
+  return reason === "InsufficientCapacity" && !isUrgent ? 30_000 : 200;
 }
 
 /** The counts in a message change with every Pod, so they are written at most once a minute. */
@@ -47,6 +50,6 @@ export function reportWaiting(state: WaitState, written: Written, now: number): 
   const at =
     written.reason === state.reason
       ? written.at + refreshMs
-      : Math.max(state.since, state.reasonSince) + delayOf(state);
+      : Math.max(state.since, state.reasonSince) + delayOf(state, written);
   return now >= at ? { kind: "write" } : { kind: "later", at };
 }

@@ -1,5 +1,6 @@
 import type { Score } from "../framework.ts";
 import { load } from "../slot.ts";
+import { isPacked } from "../snapshot.ts";
 
 /**
  * Scores a Pod by the share of its scarcest resource that would remain free. The score is a ratio and not a rank, so similar
@@ -8,5 +9,5 @@ import { load } from "../slot.ts";
 export const leastLoaded: Score = {
   name: "least-loaded",
   weight: 1,
-  score: (run, pod, { runtime }) => (runtime?.packs ? 0 : Math.max(0, 1 - load(pod, run))),
+  score: (run, pod, snapshot) => (isPacked(run, snapshot) ? 0 : Math.max(0, 1 - load(pod, run))),
 };

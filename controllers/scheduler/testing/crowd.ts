@@ -1,5 +1,5 @@
-import type { Task } from "../engine.ts";
 import type { Plugins } from "../framework.ts";
+import type { Task } from "../task.ts";
 import { makePod, makeRun, makeWorkspace, prefers, type RunOptions, requires } from "./builders.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 

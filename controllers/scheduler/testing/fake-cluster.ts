@@ -8,13 +8,18 @@ import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
-import { Engine, type Task, type WriteResult } from "../engine.ts";
+import { trimRun } from "../caches.ts";
+import { Engine } from "../engine.ts";
 import type { Plugins } from "../framework.ts";
 import { newCounters } from "../metrics.ts";
 import type { Objects } from "../objects.ts";
 import { schedulerObservers } from "../observe.ts";
 import { defaultPlugins } from "../plugins.ts";
+import type { Task, WriteResult } from "../task.ts";
 import { makeReplicaSet, makeRuntime } from "./builders.ts";
+
+/** The engine sees only the fields that the real cache keeps. */
+const trimmed = (run: Run | undefined): Run | undefined => run && trimRun(run);
 
 type Listener<T> = (old: T | undefined, next: T | undefined) => void;
 
@@ -85,7 +90,7 @@ export class FakeCluster {
 
   constructor(plugins: Plugins = defaultPlugins) {
     const objects: Objects = {
-      run: (key) => this.runs.seen.get(key),
+      run: (key) => trimmed(this.runs.seen.get(key)),
       runtime: (key) => this.runtimes.seen.get(key),
       replicaSet: (key) => this.sets.seen.get(key),
       workspace: (key) => this.workspaces.seen.get(key),
@@ -98,7 +103,7 @@ export class FakeCluster {
     const engine = new Engine(objects, plugins, times, this.counters);
     this.engine = engine;
     this.runs = new Kind<Run>(
-      (old, next) => engine.runChanged(old, next),
+      (old, next) => engine.runChanged(trimmed(old), trimmed(next)),
       (run) => !isTerminal(run.status?.phase),
     );
     this.runtimes = new Kind((old, next) => engine.view.runtimeChanged(old, next));

@@ -11,7 +11,13 @@ import { makeView } from "./builders.ts";
 export class SmallWorld implements World {
   readonly ledger = new Ledger();
   readonly workspaces = new Map<string, PersistentWorkspace>();
-  bash: RuntimeView | undefined = { uid: "uid-bash", deleting: false, capacity: { runs: 2 }, references: [] };
+  bash: RuntimeView | undefined = {
+    uid: "uid-bash",
+    agentVersion: 0,
+    deleting: false,
+    capacity: { runs: 2 },
+    references: [],
+  };
 
   /** @param pods views, or the names of Pods with two slots */
   constructor(...pods: (PodView | string)[]) {

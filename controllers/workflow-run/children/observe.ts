@@ -1,15 +1,10 @@
 /** Observes a child, which is the Run of a step or the WorkflowRun of a job (machines/work/child.ts). */
 
-import type { KubeObject } from "#api/meta.ts";
 import { budgetOf, type JobContext } from "../job/context.ts";
 import { type Found, ifOwned } from "../run/context.ts";
 
 /** A child's existence is recorded once it is this old. Most children have ended by then, which saves a write. */
 export const recordChildAfterMs = 1000;
-
-/** Returns when this process first observed the child, in milliseconds since the epoch. */
-export const firstSeen = ({ firstSeenTimes, now }: JobContext, { metadata }: KubeObject): number =>
-  firstSeenTimes.get(metadata.uid) ?? now;
 
 /** A child that the stored status names. A child that was requested in this reconcile cannot exist yet. */
 export interface Requested<T> {

@@ -34,9 +34,6 @@ async function setWorkspaces(status: object): Promise<void> {
     await client.patch(metadata, { status }, { subresource });
 }
 
-const setPods = (readyReplicas: number) =>
-  world.plane.client.of(runtimes).patch({ name: "bash", namespace }, { status: { readyReplicas } }, { subresource });
-
 test("with short steps, another job starts only when a started job has finished", async () => {
   await world.run("ci", { wide });
   await world.finish("ci", "wide.0", "one");
@@ -64,16 +61,19 @@ test("gates do not hold back other jobs", async () => {
 test("jobs that are waiting for Pods do not hide the other jobs from autoscaling", async () => {
   await world.run("ci", { wide });
   await setWorkspaces({ reason: "NoReadyRuntimePods" });
-  await setRuns({ phase: "Pending", reason: "WorkspaceNotBound" });
+  await setRuns({ phase: "Pending", reason: "NoReadyPods" });
   expect(await started()).toBe(total);
 });
 
-test("a full Runtime holds back only its own jobs, and only until it gets another Pod", async () => {
-  await setPods(1);
+test("a full Runtime holds back only its own jobs", async () => {
   await world.run("ci", { wide, zed: job(["one"], { "runs-on": "other" }) });
-  await setWorkspaces({ phase: "Bound", runtime: "bash", boundPod: "p", boundPodUID: "u", path: "/workspace/w" });
-  await setRuns({ phase: "Pending", reason: "InsufficientCapacity" });
   expect(await started()).toBe(maxBacklog + 1);
-  await setPods(2);
-  expect(await started()).toBe(total + 1);
+});
+
+test("a Runtime that can grow holds back no jobs", async () => {
+  await world.plane.client
+    .of(runtimes)
+    .patch({ name: "bash", namespace }, { spec: { autoscaling: { maxReplicas: 99 } } });
+  await world.run("ci", { wide });
+  expect(await started()).toBe(total);
 });

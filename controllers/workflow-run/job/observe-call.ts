@@ -5,7 +5,6 @@ import { notSucceeded } from "#machines/lib/text.ts";
 import { timestamp } from "#util/time.ts";
 import { childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
 import {
-  firstSeen,
   observeMissing,
   observeRefusal,
   observeTaken,
@@ -13,6 +12,7 @@ import {
   type Requested,
   recordChildAfterMs,
 } from "../children/observe.ts";
+import { firstSeen } from "../run/context.ts";
 import { bytesOf, jobBytes } from "../status/budget.ts";
 import type { Child, ChildKind, ChildResult } from "./child-kind.ts";
 import { childKinds } from "./child-kinds.ts";

@@ -1,3 +1,4 @@
+import { deadlineOf } from "#api/job-times.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import type { jobMachine } from "#machines/job/machine.ts";
@@ -10,20 +11,23 @@ import { checkStores, resolveArtifacts } from "#workflows/artifacts.ts";
 import { stepsOf } from "#workflows/plan.ts";
 import { stepCount } from "#workflows/run-size.ts";
 import { observeRefusal, observeTaken, type Requested } from "../children/observe.ts";
-import { deadlineOf } from "../run/context.ts";
 import { stepBytes } from "../status/budget.ts";
 import { observeStopping } from "../step/cleanup.ts";
 import { observeEnded, observeFinished, partialResult, type Sequence } from "../step/observe-end.ts";
 import { neverClaimed } from "../step/observe-script.ts";
 import { stepRunners } from "../step/runners.ts";
 import { jobScope } from "../step/scope.ts";
+import { queueKey } from "./backlog.ts";
 import { budgetOf, type JobContext, jobTimeoutMs, jobValuesOf, storedJob } from "./context.ts";
 import { moveObservers } from "./observe-move.ts";
+import { observeQueue } from "./observe-queue.ts";
 import { needsObservers, observeStartError, queueObservers, type StartError } from "./observe-start.ts";
 import { continuedMarker, retryFacts } from "./observe-stop.ts";
 import { podOf } from "./pod.ts";
+import { stepResources } from "./resources.ts";
 import {
   crashIn,
+  isIsolatedOn,
   runtimeNameOf,
   startFailure,
   whyFilesLost,
@@ -41,13 +45,14 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
   BACKLOG_SEEN(context) {
     if (context.backlog === undefined) return undefined;
     const { inTransit, waitingForSlot } = context.backlog;
-    const runtime = waitingForSlot.size > 0 ? runtimeNameOf(context) : undefined;
-    const backlog = inTransit + (runtime?.ok ? (waitingForSlot.get(runtime.value) ?? 0) : 0);
+    const key = waitingForSlot.size > 0 ? queueKeyOf(context) : undefined;
+    const backlog = inTransit + (waitingForSlot.get(key ?? "") ?? 0);
     return backlog > 0 ? { backlog, inGroup: context.membership !== undefined } : undefined;
   },
   CANNOT_START: (context) => observeStartError(context, () => missingPart(context) ?? exceededBudget(context)),
   INPUTS_RESOLVED: ({ job, now }) => ({ steps: stepsOf(job).map(({ name }) => name), now }),
   DUE: ({ now }) => ({ now }),
+  QUEUE_SEEN: observeQueue,
   STEPS_FINISHED(context) {
     const finished = observeFinished(context, sequenceOf(context));
     return finished && { ...finished, ...retryFacts(context) };
@@ -97,6 +102,13 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
     return refusal && { ...refusal, reason: "ChildRefused", ...continuedMarker(context) };
   },
 };
+
+function queueKeyOf(context: JobContext): string | undefined {
+  const runtime = runtimeNameOf(context);
+  if (!runtime.ok || isIsolatedOn(context, runtime.value)) return undefined;
+  const sized = stepResources(context, runtime.value);
+  return sized.ok ? queueKey(runtime.value, sized.resources) : undefined;
+}
 
 /** Finds a missing prerequisite of a due job: the name of its Runtime, its services, its artifacts, or a store shared with their producers. */
 function missingPart(context: JobContext): StartError | undefined {

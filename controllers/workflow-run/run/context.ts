@@ -4,9 +4,9 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { KubeObject } from "#api/meta.ts";
 import type { Quantities } from "#api/quantity.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
-import { parseTime } from "#util/time.ts";
 import type { InputValue } from "#workflows/inputs.ts";
 import type { Compiled, RunValues, WorkflowPlan } from "#workflows/plan.ts";
 import { runValues } from "#workflows/values.ts";
@@ -117,11 +117,6 @@ export const ifOwned = <T>(found: Found<T> | undefined): T | undefined =>
 export const allOwned = <T>(children: ReadonlyMap<string, Found<T>> | undefined): T[] =>
   [...(children?.values() ?? [])].flatMap((found) => ifOwned(found) ?? []);
 
-/** Returns the time at which a run, a job or a step times out, or undefined if it has no timeout or has not started. */
-export function deadlineOf(
-  { startTime }: { readonly startTime?: string },
-  timeoutMs: number | undefined,
-): number | undefined {
-  const start = parseTime(startTime);
-  return timeoutMs === undefined || start === undefined ? undefined : start + timeoutMs;
-}
+/** Returns when this process first observed the child, in milliseconds since the epoch. */
+export const firstSeen = ({ firstSeenTimes, now }: RunContext, { metadata }: KubeObject): number =>
+  firstSeenTimes.get(metadata.uid) ?? now;

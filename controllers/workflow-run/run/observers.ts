@@ -1,3 +1,4 @@
+import { deadlineOf } from "#api/job-times.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { replacedAt } from "#api/replaced-run.ts";
 import { nextEvent, type Observers } from "#machines/lib/observe.ts";
@@ -11,7 +12,7 @@ import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
 import { resolveArtifactOutputs } from "#workflows/passed-artifacts.ts";
 import { jobValues } from "#workflows/values.ts";
 import { whySuperseded } from "../concurrency/memberships.ts";
-import { allOwned, deadlineOf, planIn, type RunContext, valuesOf } from "./context.ts";
+import { allOwned, planIn, type RunContext, valuesOf } from "./context.ts";
 import { isNeededBy, jobIn, ownerOf } from "./family.ts";
 
 /**
@@ -172,6 +173,8 @@ function workspaceWaits(context: RunContext, status: WorkflowRunFields): { reaso
     const { phase = "Pending", reason, message } = workspace.status ?? {};
     const job = workspace.metadata.labels?.["workflows.kruntimes.io/job"];
     const jobPhase = status.jobs?.[job ?? ""]?.phase;
+    // The step reports why its Run is waiting.
+    if (reason === "WaitingForFirstRun") continue;
     if (phase === "Pending" && reason !== undefined && (jobPhase === "Running" || jobPhase === "Queued")) {
       waits.push({ reason, message: `job ${job} is waiting for a workspace: ${message ?? reason}` });
     }

@@ -6,6 +6,7 @@ import { jobValuesOf } from "../job/context.ts";
 import { stepResources } from "../job/resources.ts";
 import { containerOf, runtimeNameOf, workspaceNameOf } from "../job/workspace.ts";
 import type { StepContext } from "./context.ts";
+import { handoffSecondsOf } from "./handoff.ts";
 import { stepRunners } from "./runners.ts";
 import { ownValues, stepEnv } from "./scope.ts";
 
@@ -35,6 +36,7 @@ export function buildRun(context: StepContext): ChildRunResult {
     resources: sized.resources,
     identity: chainOf(job)?.identity,
     sequence: (parent?.index ?? 0) + step.index,
+    handoffSeconds: handoffSecondsOf(context),
     workspace: workspaceNameOf(run, job.id, jobStatus),
   };
   const artifacts = resolveArtifacts(job, jobs, jobValuesOf(context));

@@ -4,8 +4,8 @@ import { hasStepToStart, noStepEnded } from "#machines/work/derive.ts";
 import { formatDuration } from "#util/duration.ts";
 import { passesJobStatus } from "#workflows/input-use.ts";
 import type { ActionWork } from "#workflows/plan.ts";
+import { actionDeadline } from "../job/observe-queue.ts";
 import { whyFilesLost } from "../job/workspace.ts";
-import { deadlineOf } from "../run/context.ts";
 import { observeCancel, stoppingInside } from "./cleanup.ts";
 import { continuesOnError, innerScope, type StepContext } from "./context.ts";
 import { observeEnded, observeFinished, partialResult, type Sequence } from "./observe-end.ts";
@@ -23,9 +23,10 @@ export const stepActionObservers: Observers<typeof stepActionMachine, StepContex
   STEPS_ENDED: (context) => observeEnded(context, sequenceOf(context), stoppingInside(context)),
   CANCEL: observeCancel,
   SUSPENSION_SEEN: ({ isSuspended, now }) => ({ isSuspended, now }),
-  TIME_OUT({ step: { timeoutMs }, now, hasPassed }, status) {
-    if (!hasPassed(deadlineOf(status, timeoutMs))) return undefined;
-    return { message: `the step took longer than ${formatDuration(timeoutMs ?? 0)}`, now };
+  TIME_OUT(context) {
+    const { step, now, hasPassed } = context;
+    if (!hasPassed(actionDeadline(context))) return undefined;
+    return { message: `the step took longer than ${formatDuration(step.timeoutMs ?? 0)}`, now };
   },
   WORKSPACE_LOST(context, { steps = [] }) {
     // If no step has used the files, the job handles the loss by taking a new workspace.

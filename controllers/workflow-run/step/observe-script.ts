@@ -6,7 +6,6 @@ import { cannotStartReasons, hasNamesLeft, type StepFields } from "#machines/ste
 import { noStepEnded } from "#machines/work/derive.ts";
 import { timestamp } from "#util/time.ts";
 import {
-  firstSeen,
   observeMissing,
   observeRefusal,
   observeTaken,
@@ -16,6 +15,7 @@ import {
 } from "../children/observe.ts";
 import type { JobContext } from "../job/context.ts";
 import { isMoving, whyFilesLost, whyReplaced, workspaceOf } from "../job/workspace.ts";
+import { firstSeen } from "../run/context.ts";
 import { buildRun, runNameOf } from "./build-run.ts";
 import { observeCancel } from "./cleanup.ts";
 import { type StepContext, storedStep } from "./context.ts";
@@ -132,6 +132,7 @@ function observeProgress(context: StepContext, run: Run) {
   const impossible = waits ? whyNeverFits(run.spec, context.runtimeOf(run.spec.runtime)) : undefined;
   return {
     startTime: startTime ?? run.metadata.creationTimestamp ?? timestamp(since),
+    ...(startTime !== undefined && context.jobStatus.queuedSince !== undefined && { hasLeftQueue: true }),
     ...(attempt !== undefined && attempt > 1 && { attempt }),
     ...(waits ? { reason, ...(message === undefined ? {} : { message }) } : {}),
     // The scheduler only sees a workspace that is lost or missing.

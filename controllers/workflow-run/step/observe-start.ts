@@ -1,3 +1,4 @@
+import { deadlineOf } from "#api/job-times.ts";
 import { requestOnceReady } from "#machines/job/cancel.ts";
 import type { StepStartFacts } from "#machines/step/start.ts";
 import { isBad } from "#machines/work/derive.ts";
@@ -6,8 +7,8 @@ import type { StepPlan } from "#workflows/plan.ts";
 import { stepKind } from "#workflows/steps/kinds.ts";
 import { evaluateFlag, evaluateIf, ifResult, progressOfSteps } from "../conditions.ts";
 import { jobTimeoutMs } from "../job/context.ts";
+import { actionDeadline } from "../job/observe-queue.ts";
 import { cancelFacts } from "../job/observe-stop.ts";
-import { deadlineOf } from "../run/context.ts";
 import { shortMessage } from "../status/budget.ts";
 import { progressOfEnding, stopCause, stoppingAround } from "./cleanup.ts";
 import type { StepContext } from "./context.ts";
@@ -42,8 +43,7 @@ export function observeStart(context: StepContext): StepStartFacts {
 function isAboutToEnd(context: StepContext): boolean {
   const { isRunAboutToEnd, jobStatus, action, hasPassed } = context;
   if (isRunAboutToEnd) return true;
-  if (action?.stepStatus.phase === "Running" && hasPassed(deadlineOf(action.stepStatus, action.step.timeoutMs)))
-    return true;
+  if (action?.stepStatus.phase === "Running" && hasPassed(actionDeadline(action))) return true;
   if (jobStatus.phase !== "Running") return false;
   return (
     hasPassed(deadlineOf(jobStatus, jobTimeoutMs(context))) || requestOnceReady(cancelFacts(context)) !== undefined

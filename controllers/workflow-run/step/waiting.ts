@@ -27,6 +27,8 @@ const ofWorkspace: Readonly<Record<string, string>> = {
  */
 export function messageOf({ spec, status }: Run, boundPod?: string): string | undefined {
   const { reason = "", message, assignedPod, attempts = [] } = status ?? {};
+  // The message of a job without a Pod only counts the Pods of its Runtime.
+  if (reason === "InsufficientCapacity" && boundPod === undefined) return message;
   if (Object.hasOwn(ofWorkspace, reason)) return ofWorkspace[reason];
   const podNames = new Set([boundPod, assignedPod, ...attempts.map(({ pod }) => pod)]);
   let text = message;

@@ -1,3 +1,4 @@
+import { queuedMsOf, runningMsOf, shownPhase } from "#api/job-times.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run, RunPhase, RunStatus } from "#api/kinds/run.ts";
 import type {
@@ -11,6 +12,7 @@ import type {
 import type { Condition } from "#api/meta.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { jobCountsOf, stepMessage, waitOf } from "#api/workflow-summary.ts";
+import { formatDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
 import { cut, printable } from "../text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "./used-runs.ts";
@@ -19,7 +21,7 @@ import { noneUsed, type UsedRuns, usedBy } from "./used-runs.ts";
 export interface TreeNode {
   readonly name: string;
   readonly phase: WorkflowRunPhase | JobPhase | StepPhase | RunPhase;
-  /** Milliseconds from the start to the end, or to now. Undefined before the start. */
+  /** Milliseconds from the start to the end, or to now, without a wait for capacity. Undefined before the start. */
   readonly durationMs: number | undefined;
   /** Remarks shown after the name, such as `attempt 2`. */
   readonly remarks: readonly string[];
@@ -47,7 +49,7 @@ export function treeOf(run: WorkflowRun, now: number, order?: readonly string[],
   return {
     name: run.metadata.name,
     phase: status?.phase ?? "Pending",
-    durationMs: durationOf(status ?? {}, now),
+    durationMs: runningMsOf(status ?? {}, now),
     remarks: [
       ...attemptOf(status ?? {}),
       ...(counts === undefined ? [] : [counts]),
@@ -110,7 +112,7 @@ export function runNode(run: Run, now: number): TreeNode {
   return {
     name: run.metadata.name,
     phase,
-    durationMs: durationOf(status, now),
+    durationMs: runningMsOf(status, now),
     remarks: [...attemptOf(status), ...(exitCode === undefined || exitCode === 0 ? [] : [`exit code ${exitCode}`])],
     message: whyOf(status, phase),
     outputs: sorted(status.outputs),
@@ -122,13 +124,15 @@ export function runNode(run: Run, now: number): TreeNode {
 function jobNode(id: string, job: JobStatus, branch: Branch): TreeNode {
   const { now, used, level } = branch;
   const child = usedBy(job, used, level);
+  const phase = shownPhase(job);
   return {
     name: jobName(id, job),
-    phase: job.phase,
-    durationMs: durationOf(job, now),
+    phase,
+    durationMs: phase === "Queued" ? undefined : runningMsOf(job, now),
     // Users need the child WorkflowRun's name to resume, stop or inspect it.
     remarks: [
       ...attemptOf(job),
+      ...queueRemarks(job, now),
       ...(job.workflowRunName === undefined ? [] : [`as ${job.workflowRunName}`]),
       ...(job.batchName === undefined ? [] : [`as Batch ${job.batchName}`]),
     ],
@@ -136,18 +140,19 @@ function jobNode(id: string, job: JobStatus, branch: Branch): TreeNode {
     outputs: sorted(job.outputs),
     artifacts: sorted(job.artifacts).map(([, ref]) => ref),
     children: [
-      ...(job.steps ?? []).map((step) => stepNode(step, now)),
+      ...(job.steps ?? []).map((step) => stepNode(job, step, now)),
       ...(child === undefined ? [] : jobNodes(child, { ...branch, level: level + 1 })),
     ],
   };
 }
 
-function stepNode(step: StepStatus, now: number): TreeNode {
+function stepNode(job: JobStatus, step: StepStatus, now: number): TreeNode {
   const { exitCode, gate } = step;
+  const phase = shownPhase(job, step);
   return {
     name: step.name,
-    phase: step.phase,
-    durationMs: durationOf(step, now),
+    phase,
+    durationMs: phase === "Queued" ? undefined : runningMsOf(step, now),
     remarks: [
       ...attemptOf(step),
       ...(exitCode === undefined || exitCode === 0 ? [] : [`exit code ${exitCode}`]),
@@ -156,7 +161,7 @@ function stepNode(step: StepStatus, now: number): TreeNode {
     message: whyOf({ reason: step.reason, message: stepMessage(step) }, step.phase),
     outputs: sorted(step.outputs),
     artifacts: [],
-    children: (step.steps ?? []).map((inner) => stepNode(inner, now)),
+    children: (step.steps ?? []).map((inner) => stepNode(job, inner, now)),
   };
 }
 
@@ -165,14 +170,12 @@ export function lackOf({ status }: WorkflowRun): Pick<Condition, "reason" | "mes
   return status === undefined || hasEnded(status.phase) ? undefined : (status.waiting ?? waitOf(status));
 }
 
-interface Times {
-  readonly startTime?: string;
-  readonly completionTime?: string;
-}
-
-function durationOf({ startTime, completionTime }: Times, now: number): number | undefined {
-  const start = parseTime(startTime);
-  return start === undefined ? undefined : Math.max(0, (parseTime(completionTime) ?? now) - start);
+/** Returns a remark such as `waited 12s`. */
+function queueRemarks(job: JobStatus, now: number): string[] {
+  const seconds = Math.round(queuedMsOf(job, now) / 1000);
+  const time = formatDuration(seconds * 1000);
+  if (job.queuedSince !== undefined) return [`waiting ${time} for capacity`];
+  return seconds === 0 ? [] : [`waited ${time}`];
 }
 
 function attemptOf({ attempt = 1 }: { readonly attempt?: number }): string[] {

@@ -235,6 +235,26 @@ const save = { reason: "NodeDrain", time: completionTime } as const;
 const followsMove = (snapshot: AnyMachineSnapshot, event: JobEvent): JobEvent | undefined =>
   move.includes(event) ? move[move.indexOf(event) + 1] : followsCleaning(snapshot, event);
 
+const joinQueue: JobEvent = { type: "QUEUE_SEEN", waitsFor: "OtherWork", since: now };
+const leaveQueue: JobEvent = { type: "QUEUE_SEEN", waitsFor: "Nothing", since: now };
+const reachGate = steps("Succeeded", "Suspended", "Waiting");
+
+/** A job whose first step waits behind other work, until it starts, finishes unseen, or is cancelled. */
+const behindOtherWork: Setting = {
+  name: "a job that waits for capacity",
+  spec: { jobs: { build: gatedLater }, timeout },
+  events(snapshot) {
+    const { queuedSince, queuedMs } = statusOf(snapshot);
+    if (snapshot.value === "Waiting") return [{ ...ready, steps: ["test", "package", "publish"] }];
+    if (queuedSince === undefined) return queuedMs === undefined ? [joinQueue] : [];
+    return snapshot.value === "Running" ? [leaveQueue, reachGate, cancel] : [leaveQueue];
+  },
+  follows(snapshot, event) {
+    if (event === cancel) return steps("Stopping", "Waiting", "Waiting");
+    return event === reachGate ? leaveQueue : followsLoss(snapshot, event);
+  },
+};
+
 const shared = jobScenes(WorkflowStage, restoreJob, build);
 
 export const jobArrangements = arranged<WorkflowStage, JobEvent>({
@@ -244,6 +264,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
     shared.suspended,
     shared.backlog,
     continued,
+    scene(behindOtherWork),
     scene({
       name: "a job whose Pod must go",
       spec: { jobs: { build: cleaning } },
@@ -397,6 +418,11 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
     ...arrangeNeeds,
     ...arrangeQueue,
     BACKLOG_SEEN: (stage) => stage.exists(),
+    async QUEUE_SEEN(stage, event) {
+      if (event === joinQueue)
+        return stage.setRun(subject, "test", { phase: "Pending", reason: "InsufficientCapacity" });
+      if ((await stage.state()) !== "Suspended") await stage.claim(subject, "test");
+    },
     STEPS_FINISHED: noAction,
     async INPUTS_RESOLVED(stage) {
       await stage.exists();

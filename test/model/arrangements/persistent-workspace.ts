@@ -22,7 +22,7 @@ type Sample<T extends PersistentWorkspaceEvent["type"]> = Extract<PersistentWork
 
 interface WorkspaceFixture {
   readonly ttlSeconds?: number;
-  readonly spec?: Pick<PersistentWorkspaceSpec, "mode" | "pod" | "restoreFrom">;
+  readonly spec?: Pick<PersistentWorkspaceSpec, "mode" | "bindingMode" | "pod" | "restoreFrom">;
   readonly finalizers?: readonly string[];
   /** The first request of this kind is lost. */
   readonly loses?: (request: FaultRequest) => boolean;
@@ -231,6 +231,16 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
       "a workspace with a TTL whose Pod goes",
       { ttlSeconds: 60, finalizers: [workspaceFinalizer] },
       { Pending: () => [bindTo(true)], Bound: () => [loss], Lost: () => [expiry] },
+    ),
+    scene(
+      "a workspace whose first Run never comes",
+      { ttlSeconds: 60, spec: { bindingMode: "WaitForFirstRun" } },
+      {
+        Pending: (snapshot) =>
+          statusOf(snapshot).reason === undefined
+            ? [{ type: "WAIT", reason: "RuntimeNotFound", message, now }]
+            : [expiry],
+      },
     ),
     scene(
       "a workspace that is saved",

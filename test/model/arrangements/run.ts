@@ -1,6 +1,6 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { RunEndpoint, RunSpec } from "#api/kinds/run.ts";
-import { batches, runs } from "#api/resources.ts";
+import { batches, persistentWorkspaces, runs } from "#api/resources.ts";
 import type { Retry } from "#api/runs.ts";
 import { createInformers, startInformers } from "#controllers/informers.ts";
 import { createRunRecovery } from "#controllers/run-recovery/index.ts";
@@ -269,6 +269,7 @@ export const runArrangements = arranged<RunStage, RunEvent>({
     scene("a Run with two attempts", { timeout, retryPolicy: { maxAttempts: 2 } }, (snapshot) =>
       events({ ...once, maxAttempts: 2 }, snapshot),
     ),
+    scene("the first Run of a workspace", { workspace: { name } }, () => [{ type: "NOMINATE", podUID: "uid" }]),
     scene("a session", { timeout, mode: { session: {} } }, sessionEvents),
     scene("a session that is paused", { mode: { session: {} } }, pauseEvents),
     scene("a chunk of a Batch", { mode: chunkMode }, chunkEvents),
@@ -301,6 +302,13 @@ export const runArrangements = arranged<RunStage, RunEvent>({
     WAIT: (stage) => stage.exists(),
     async ASSIGN(stage) {
       await stage.givePod();
+      await stage.exists();
+    },
+    async NOMINATE(stage) {
+      await stage.givePod();
+      await stage.world.client
+        .of(persistentWorkspaces)
+        .create({ metadata: { name, namespace }, spec: { runtime: "bash", bindingMode: "WaitForFirstRun" } });
       await stage.exists();
     },
     INVALID: (stage) => stage.exists(),

@@ -50,7 +50,7 @@ export function reconcileWorkspace(
     runtimeExists: true,
     candidates: [pod],
     areOutdated: false,
-    awaitsMorePods: () => false,
+    nominatedPodUIDs: [pod.metadata.uid],
     podNamed: (name) => (name === pod.metadata.name ? pod : undefined),
     activeRuns: 0,
     lastCompletion: undefined,

@@ -78,6 +78,7 @@ export const persistentWorkspaceOracle: Oracle = {
     Pending: {
       DELETED: true,
       POD_FAILED: (_, event) => causeOfFailure(event) !== undefined,
+      TTL_SEEN: hasExpired,
       BIND: true,
       WAIT: (before, event) =>
         conditionChanged(before, "Bound", {

@@ -67,6 +67,7 @@ export const runOracle: Oracle = {
     Pending: {
       ...always("CANCEL", "INVALID"),
       ASSIGN: (before, event) => number(field(event, "now")) >= dueTime(before),
+      NOMINATE: (before, event) => before.nominatedPodUID !== field(event, "podUID"),
       WAIT: (before, event) =>
         before.reason !== field(event, "reason") || !isSameMessage(before.message, field(event, "message")),
       RUNTIME_DELETED: (before) => number(before.assignmentEpoch) > 0,
@@ -88,6 +89,7 @@ export const runOracle: Oracle = {
     Finalizing: always("SUCCEED", "FAIL", "POD_LOST", "CANCEL"),
   },
   leadsTo: {
+    NOMINATE: ["stays"],
     WAIT: ["Pending"],
     ASSIGN: ["Scheduled"],
     TAKE_BACK: ["Pending"],
@@ -116,6 +118,8 @@ export const runOracle: Oracle = {
     const waits = condition(after, "Scheduled");
     const attempts = (after.attempts ?? []) as readonly { number: number; reason?: string }[];
     return claims({
+      "a nomination lasts until the next event":
+        after.nominatedPodUID === (move.event.type === "NOMINATE" ? field(move.event, "podUID") : undefined),
       ...common({ terminal }, move),
       ...finished({ terminal }, move, "Succeeded"),
       "a placed Run has its Pod and its UID": !placed || (has(after, "assignedPod") && has(after, "assignedPodUID")),

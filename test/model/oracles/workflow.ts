@@ -135,6 +135,17 @@ const isBetweenSteps = (before: Status) =>
 
 const moving = always("WORKSPACE_SAVED", "RESTORE_STARTED", "RESTORE_DUE");
 
+const isBehindOtherWork = (event: Move["event"]) => field(event, "waitsFor") === "OtherWork";
+const endsWait = (before: Status, event: Move["event"]) => has(before, "queuedSince") && !isBehindOtherWork(event);
+
+/** The status shows the current wait, and adds up the waits that have ended. */
+function recordsWait({ before, event, after }: Move): boolean {
+  const since = number(field(event, "since"));
+  if (isBehindOtherWork(event)) return Date.parse(String(after.queuedSince)) === Math.floor(since);
+  const waitedMs = Math.max(0, since - Date.parse(String(before.queuedSince)));
+  return !has(after, "queuedSince") && Math.abs(number(after.queuedMs) - number(before.queuedMs) - waitedMs) < 2;
+}
+
 const jobRules: Oracle = {
   terminal: ends,
   handles: {
@@ -159,6 +170,7 @@ const jobRules: Oracle = {
     },
     Running: {
       STEPS: stepsDiffer,
+      QUEUE_SEEN: (before, event) => has(before, "queuedSince") !== isBehindOtherWork(event),
       ...always("STEPS_FINISHED", "CANCEL", "TIME_OUT", "WORKSPACE_LOST"),
       EMPTY_WORKSPACE_LOST: nothingEnded,
       WORKSPACE_MISSING: nothingEnded,
@@ -169,10 +181,11 @@ const jobRules: Oracle = {
     },
     Suspended: {
       STEPS: stepsDiffer,
+      QUEUE_SEEN: endsWait,
       ...always("CANCEL", "TIME_OUT", "WORKSPACE_LOST", "SAVE_PROBLEM", "WORKSPACE_SAVED"),
       GATE_WAITING: (_, event) => number(field(event, "waitedMs")) >= 10 * 60_000,
     },
-    Stopping: { STEPS: stepsDiffer, STEPS_ENDED: true, SUSPENSION_SEEN: true, ...moving },
+    Stopping: { STEPS: stepsDiffer, QUEUE_SEEN: endsWait, STEPS_ENDED: true, SUSPENSION_SEEN: true, ...moving },
   },
   leadsTo: {
     INPUTS_RESOLVED: ["Queued"],
@@ -189,6 +202,7 @@ const jobRules: Oracle = {
     WORKSPACE_MISSING: ["stays"],
     WORKSPACE_REFUSED: ({ before }) => [stepsOf(before).some(isActive) ? "Stopping" : "Failed"],
     TIME_OUT: ["Stopping"],
+    QUEUE_SEEN: ["stays"],
     WORKSPACE_SAVED: ["stays"],
     RESTORE_STARTED: ["stays"],
     RESTORE_DUE: ["stays"],
@@ -226,6 +240,8 @@ const jobRules: Oracle = {
         (isRepeat || move.event.type === "RESTORE_STARTED"
           ? undefined
           : (field(move.event, "archive") ?? before.savedFiles)),
+      "a wait behind other work is recorded": move.event.type !== "QUEUE_SEEN" || recordsWait(move),
+      "another attempt has not waited yet": !isRepeat || !(has(after, "queuedSince") || has(after, "queuedMs")),
       "a move changes no step": !(move.event.type in moving) || !differs(steps, stepsOf(before)),
       "a restore creates a workspace": move.event.type !== "RESTORE_DUE" || effects.includes("createWorkspace"),
       "only a long wait at a gate asks for a save":

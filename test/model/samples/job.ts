@@ -50,6 +50,10 @@ export const jobSamples: Samples<JobEvent> = {
     { type: "BACKLOG_SEEN", backlog: 56, inGroup: false },
     { type: "BACKLOG_SEEN", backlog: 56, inGroup: true },
   ],
+  QUEUE_SEEN: [
+    { type: "QUEUE_SEEN", waitsFor: "OtherWork", since: at(3) },
+    { type: "QUEUE_SEEN", waitsFor: "PodStart", since: at(5) },
+  ],
   STEPS_FINISHED: [
     { type: "STEPS_FINISHED", outputs: { version: "1" }, now: at(20) },
     { type: "STEPS_FINISHED", reason: "OutputsTooLarge", message, continued: true, now: at(20) },
@@ -115,6 +119,8 @@ export const jobWalk: Walk = {
       value,
       continued,
       pauseTime !== undefined,
+      // Only the first step can wait in the queue.
+      context.status.queuedSince !== undefined && steps?.[0]?.completionTime === undefined,
       value === "Queued" && attempt > (opened?.attempt ?? 1),
       steps?.map((each) => [each.phase, each.continued]),
       value === "Stopping" ? reason : undefined,

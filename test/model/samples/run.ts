@@ -21,6 +21,7 @@ export const runSamples: Samples<RunEvent> = {
     { type: "ASSIGN", pod: "pod-a", podUID: "uid-a", now: at(50) },
     { type: "ASSIGN", pod: "pod-b", podUID: "uid-b", now: at(500) },
   ],
+  NOMINATE: ["uid-a", "uid-b"].map((podUID) => ({ type: "NOMINATE", podUID })),
   TAKE_BACK: [{ type: "TAKE_BACK", now: at(515) }],
   HAND_BACK: [{ type: "HAND_BACK", message: "the Pod is draining", now: at(501) }],
   CLAIM: [{ type: "CLAIM", now: at(60) }],

@@ -1,10 +1,11 @@
 import { expect, test } from "vitest";
+import type { RunSpec, RunStatus } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { JobContext } from "#controllers/workflow-run/job/context.ts";
 import { jobObservers } from "#controllers/workflow-run/job/observe-steps.ts";
 import { cancelFacts } from "#controllers/workflow-run/job/observe-stop.ts";
 import { type JobEvent, jobMachine } from "#machines/job/machine.ts";
-import { parseTime } from "#util/time.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { artifact, job, step } from "../arrangements/workflow-stage.ts";
 import {
   cancel,
@@ -135,12 +136,31 @@ function backlog(): Objects {
   const waiting = (name: string, index: number) =>
     [
       name,
-      ownedRun(name, { phase: "Pending", reason: "InsufficientCapacity" }, { runtime: index < 30 ? "bash" : "other" }),
+      ownedRun(
+        name,
+        { phase: "Pending", reason: "InsufficientCapacity" },
+        { runtime: index < 30 ? "bash" : "other", workspace: { name: "unbound" } },
+      ),
     ] as const;
   return {
     plan,
     jobs: Object.fromEntries(names.map((name) => [name, started(name)])),
-    seen: { runs: new Map(names.slice(26).map(waiting)) },
+    seen: {
+      runs: new Map(names.slice(26).map(waiting)),
+      firstSeenTimes: new Map([["child", now - 500]]),
+      workspaces: new Map([
+        [
+          "unbound",
+          {
+            kind: "owned",
+            object: {
+              metadata: { name: "unbound", uid: "w" },
+              spec: { runtime: "bash", bindingMode: "WaitForFirstRun" },
+            },
+          },
+        ],
+      ]),
+    },
   };
 }
 
@@ -251,4 +271,23 @@ test.each([
   });
   expect(cancelFacts({ ...context, runStop: ending, matrixStop: otherRequest })).toEqual(ending);
   expect(cancelFacts({ ...context, runStop: undefined, matrixStop: otherRequest })).toEqual(otherRequest);
+});
+
+const full: RunStatus = { phase: "Pending", reason: "InsufficientCapacity" };
+
+test.each<[RunStatus, Partial<RunSpec>, string]>([
+  [full, {}, "OtherWork"],
+  [full, { resources: { requests: { gpu: 1 } } }, "LargerPod"],
+  [{ phase: "Pending", reason: "NoReadyPods" }, {}, "PodStart"],
+  [{ ...full, assignmentEpoch: 2 }, {}, "PodStart"],
+  [{ ...full, attempt: 1 }, {}, "Nothing"],
+])("QUEUE_SEEN reports that a first Run with %j and %j waits for %s", (runStatus, spec, waitsFor) => {
+  const queuedSince = timestamp(now - 5000);
+  const status: JobStatus = {
+    phase: "Running",
+    queuedSince,
+    steps: [{ name: "test", phase: "Running", runName: "r" }],
+  };
+  const context = jobContextOf(status, { plan, seen: { runs: new Map([["r", ownedRun("r", runStatus, spec)]]) } });
+  expect(jobObservers.QUEUE_SEEN?.(context, status)).toEqual({ waitsFor, since: now });
 });

@@ -1,5 +1,9 @@
 import { expect } from "vitest";
-import type { PersistentWorkspaceSpec, WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
+import type {
+  PersistentWorkspaceSpec,
+  PersistentWorkspaceStatus,
+  WorkspaceSave,
+} from "#api/kinds/persistent-workspace.ts";
 import { annotations, workspaceFinalizer } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
 import type { TransferReport } from "#api/workspace-save.ts";
@@ -44,7 +48,7 @@ function situation({ meta, spec, ...given }: Given, expected: Expected | ((statu
     runtimeExists: true,
     candidates: [pod()],
     areOutdated: false,
-    awaitsMorePods: () => false,
+    nominatedPodUIDs: [],
     podNamed: (name: string) => (name === "a" ? pod() : undefined),
     activeRuns: 0,
     lastCompletion: now - 999,
@@ -60,9 +64,10 @@ function situation({ meta, spec, ...given }: Given, expected: Expected | ((statu
       SAVE_UNNEEDED: status.save !== undefined && { isOfRunningJob: false },
       ...(typeof expected === "function" ? expected(status) : expected),
       ...(status.boundPod === undefined && { LOSE: false, USE: false, UNUSED: false }),
+      ...(status.phase === "Pending" && spec?.bindingMode === undefined && { TTL_SEEN: false }),
     };
     return {
-      seen,
+      seen: { ...seen, workspace: { ...seen.workspace, status: status as PersistentWorkspaceStatus } },
       reports: Object.entries<object | boolean>(events).flatMap(([type, facts]) =>
         typeof facts === "object" ? [{ type, ...facts } as Event] : [],
       ),
@@ -70,10 +75,8 @@ function situation({ meta, spec, ...given }: Given, expected: Expected | ((statu
   };
 }
 
-const noPod =
-  (reason: UnboundReason, message: string) =>
-  (status: Status): Expected => ({ BIND: false, WAIT: status.reason !== reason && { reason, message, now } });
-const waits = (message: string): Expected => ({ BIND: false, WAIT: { reason: "NoReadyRuntimePods", message, now } });
+const noPod = (reason: UnboundReason, message: string): Expected => ({ BIND: false, WAIT: { reason, message, now } });
+const waits = (message: string): Expected => noPod("NoReadyRuntimePods", message);
 const notReady: Expected = {
   POD_READY: false,
   POD_NOT_READY: { reason: "PodNotReady", message: "Pod a is not ready; its files are still there", now },
@@ -184,6 +187,9 @@ function podRejected(hasOwnContainers: boolean): Case {
   );
 }
 
+const lateBinding = { bindingMode: "WaitForFirstRun" } as const;
+const awaitsRun = noPod("WaitingForFirstRun", "the workspace gets its Pod when its first Run can start");
+
 testObservers("persistent-workspace", {
   inputs: observed(persistentWorkspaceMachine, workspaceObservers, {
     "a ready Pod": situation({}),
@@ -199,17 +205,20 @@ testObservers("persistent-workspace", {
     ),
     "outdated Pods": situation({ areOutdated: true }, waits("waiting for Runtime bash to replace its outdated Pods")),
     "outdated Pods for too long": situation({ areOutdated: true, meta: { creationTimestamp: ago(120_000) } }),
-    "the pool is growing": situation(
-      { awaitsMorePods: () => true },
-      waits("other jobs fill the Pod for this workspace; waiting for Runtime bash to add Pods"),
-    ),
+    "no Pod is nominated for its first Run": situation({ spec: lateBinding }, awaitsRun),
+    "a Pod is nominated": situation({
+      spec: lateBinding,
+      candidates: [pod({ name: "b", uid: "b-uid" }), pod()],
+      nominatedPodUIDs: ["a-uid"],
+    }),
+    "the nominated Pod is not a candidate": situation({ spec: lateBinding, nominatedPodUIDs: ["b-uid"] }, awaitsRun),
     "the pool is choosing a dedicated Pod": dedicated(
       { set: undefined, workspace: withService("redis", 1999) },
       { BIND: false },
     ),
     "the pool has no dedicated Pod left": dedicated(
       { set: undefined },
-      waits("waiting for an isolated Pod; Runtime bash allows 3 in isolatedPods.max"),
+      noPod("InsufficientCapacity", "waiting for an isolated Pod; Runtime bash allows 3 in isolatedPods.max"),
     ),
     "its dedicated Pod is being created": dedicated({}, starting),
     "its dedicated Pod is ready": dedicated({ pod: pod() }, {}),
@@ -260,6 +269,10 @@ testObservers("persistent-workspace", {
     "the TTL has not expired": situation(
       { spec: { ttlSecondsAfterUnused: 1 } },
       { TTL_SEEN: { ...ttl, ttlSeconds: 1, hasElapsed: false } },
+    ),
+    "the TTL expires without a first Run": situation(
+      { spec: { ...spec, ...lateBinding } },
+      { ...awaitsRun, TTL_SEEN: ttl },
     ),
     "the TTL has expired": situation({ spec }, { TTL_SEEN: ttl }),
     retained: situation(
@@ -320,5 +333,5 @@ testObservers("persistent-workspace", {
       "was replaced by another Pod with the same name",
     ),
   }),
-  impossible: { "a workspace that was never bound has no Pod to lose": /Pending DELETED; Released LOSE/ },
+  impossible: { "a workspace that was never bound has no Pod to lose": /Pending (DELETED|TTL_SEEN); Released LOSE/ },
 });

@@ -54,6 +54,9 @@ const scheduling: Record<string, Scheduling> = {
   "a Pod is chosen": decided(runOf(), assign, assigned),
   "a Pod is chosen during the back-off": atBackoff(-1, assign, assigned),
   "a Pod is chosen when the back-off ends": atBackoff(0, assign, assigned),
+  "a Pod is nominated": firstAttempt(
+    decided(runOf(), { kind: "nominate", podUID: "uid-a" }, { type: "NOMINATE", podUID: "uid-a" }),
+  ),
   "no Pod is ready": firstAttempt(decided(runOf(), wait, waiting)),
   "no Pod is ready during the back-off": atBackoff(-1, wait),
   "no Pod is ready when the back-off ends": atBackoff(0, wait, waiting),

@@ -12,6 +12,7 @@ export const guaranteeChecks = {
   "skipped work never started": 2,
   "a timeout does not fire early": 3,
   "a timeout does not fire late": 3,
+  "a timeout pauses only before the first step": 3,
   "a step's Run has the step's timeout": 3,
   "cleanup steps run": 3,
   "the cleanup steps of an Action run": 3,
@@ -27,6 +28,7 @@ export const guaranteeChecks = {
   "the members with processes are within their group's limit": 7,
   "a scheduled run follows its entry's policy": 8,
   "a called run has its caller's scheduled time": 8,
+  "a job starts promptly if a Pod has unreserved capacity": 9,
 } as const;
 
 export type GuaranteeCheck = keyof typeof guaranteeChecks;

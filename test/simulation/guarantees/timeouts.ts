@@ -16,6 +16,7 @@ import {
   onRunUpdate,
   ownerOf,
   type StepView,
+  stepsOf,
 } from "./views.ts";
 
 /** How far a timeout may be off, in milliseconds. It allows for two wrong clocks and for the latency of requests. */
@@ -64,9 +65,29 @@ export function deadlinesOf(world: World, flow: WorkflowRun): Deadline[] {
       isPending,
       hasFired: hasFired && !isInherited,
     }),
-    ...[...jobs, ...steps.filter((step) => step.spec.uses !== undefined)].flatMap(workDeadline),
+    ...jobs.flatMap((job) => jobDeadlines(world, job)),
     ...steps.flatMap(gateDeadline),
   ];
+}
+
+/** Returns the first step that has had a Run since the job started. */
+const firstScriptOf = (world: World, job: JobView): StepView | undefined =>
+  allStepsOf(world, job).find(({ status }) => {
+    const isKept = job.status.opened?.filesOf && (status.completionTime ?? "never") < (job.status.startTime ?? "");
+    return status.runName !== undefined && !isKept;
+  });
+
+/** A wait behind other work delays the timeouts of the job, and of the Action that contains its first step. */
+function jobDeadlines(world: World, job: JobView): Deadline[] {
+  const { queuedSince, queuedMs = 0 } = job.status;
+  const now = world.clock.now();
+  const delayMs = queuedMs + now - (parseTime(queuedSince) ?? now);
+  const first = firstScriptOf(world, job)?.subject ?? "";
+  const actions = stepsOf(world, job).filter((step) => step.spec.uses !== undefined);
+  return [job, ...actions].flatMap(workDeadline).map((each) => {
+    if (!first.startsWith(`${each.subject} step `)) return each;
+    return { ...each, at: each.at + delayMs, isPending: each.isPending && queuedSince === undefined };
+  });
 }
 
 const workDeadline = ({ subject, spec, status }: JobView | StepView): Deadline[] =>
@@ -94,8 +115,21 @@ export function timeoutRules(world: World): Rule {
     world.check("a timeout does not fire late", lateMs <= toleranceMs, subject, `${lateMs} ms late`);
   }
 
+  /** The recorded wait must fit between the start of the job and the start of its first script. */
+  function checkPause(job: JobView): void {
+    const { startTime, queuedSince, queuedMs } = job.status;
+    if (queuedSince === undefined && queuedMs === undefined) return;
+    const step = firstScriptOf(world, job)?.status;
+    const hasStarted = step?.exitCode !== undefined;
+    const end = hasStarted ? parseTime(step.startTime) : world.clock.now();
+    const possibleMs = (end ?? 0) - (parseTime(startTime) ?? 0) + toleranceMs;
+    const holds = (queuedMs ?? 0) <= possibleMs && !(hasEnded(step?.phase) && queuedSince !== undefined);
+    world.check("a timeout pauses only before the first step", holds, job.subject, `${queuedMs} ms, ${queuedSince}`);
+  }
+
   return {
     change: onRunUpdate((flow, old) => {
+      for (const job of jobsOf(world, flow)) checkPause(job);
       if (attemptOf(flow) > attemptOf(old)) return;
       const current = deadlinesOf(world, flow);
       for (const before of deadlinesOf(world, old).filter(({ isPending }) => isPending)) {

@@ -18,6 +18,7 @@ import {
 import { isTerminal, requestsOf } from "#api/runs.ts";
 import { autoscalingOf, capacityOf, replicasOf } from "#api/runtimes.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { awaitsFirstRun } from "#api/workspace-binding.ts";
 import { conditionOf, controllerRevisions, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { executionKey } from "#runtime/executor-client.ts";
@@ -76,11 +77,10 @@ function runProblem(world: World, run: Run): string | undefined {
 function obstacles(world: World, run: Run): WaitingReason[] {
   const runtime = world.object(runtimes, run.spec.runtime);
   if (runtime === undefined) return ["RuntimeNotFound"];
-  let candidatePods = podsOf(world, run.spec.runtime).filter(
-    (pod) => isReady(pod) && (isShared(pod) || run.spec.workspace),
-  );
-  if (run.spec.workspace !== undefined) {
-    const workspace = world.object(persistentWorkspaces, run.spec.workspace.name);
+  const workspace = world.object(persistentWorkspaces, run.spec.workspace?.name ?? "");
+  const isTied = run.spec.workspace !== undefined && !(workspace && awaitsFirstRun(workspace));
+  let candidatePods = podsOf(world, run.spec.runtime).filter((pod) => isReady(pod) && (isShared(pod) || isTied));
+  if (isTied) {
     if (workspace === undefined) return ["WorkspaceNotFound"];
     const { phase, boundPodUID } = workspace.status ?? {};
     if (phase === "Lost") return ["WorkspaceLost"];

@@ -25,7 +25,7 @@ export async function createWorkflowRun(person: Person, runtimeNames: readonly s
     await person.create(actions, { metadata: { name }, spec: { ...spec, steps } });
   }
   for (const [name, spec] of Object.entries(program.workflows)) {
-    const jobs = withHazards(dice, spec.jobs, grouping);
+    const jobs = withRequests(person.world.faults.dice("requests"), withHazards(dice, spec.jobs, grouping));
     const ttl = dice.chance(0.1) && { ttlSecondsAfterFinished: dice.int(0, 40) };
     await person.create(workflows, {
       metadata: { name },
@@ -68,6 +68,15 @@ function withHazards(dice: Dice, jobs: WorkflowSpec["jobs"], grouping: number): 
     }),
   });
   return Object.fromEntries(Object.entries(jobs).map(([id, job]) => [id, extend(id, job)]));
+}
+
+/** Lets some jobs on the large Runtime compete for its one GPU per Pod. */
+function withRequests(dice: Dice, jobs: WorkflowSpec["jobs"]): WorkflowSpec["jobs"] {
+  const extend = (job: JobSpec): JobSpec =>
+    job.steps && job["runs-on"] === "large" && !job.isolation && dice.chance(0.2)
+      ? { ...job, resources: { requests: { gpu: 1 } } }
+      : job;
+  return Object.fromEntries(Object.entries(jobs).map(([id, job]) => [id, extend(job)]));
 }
 
 function randomGroup(dice: Dice, probability: number): Pick<JobSpec, "concurrency"> {

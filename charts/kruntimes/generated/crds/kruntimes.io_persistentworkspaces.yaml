@@ -82,6 +82,10 @@ spec:
                   message: mode cannot be changed; create a new object instead
                   fieldPath: .mode
                   reason: FieldValueForbidden
+                - rule: "has(self.bindingMode) ? has(oldSelf.bindingMode) && self.bindingMode == oldSelf.bindingMode : !has(oldSelf.bindingMode)"
+                  message: bindingMode cannot be changed; create a new object instead
+                  fieldPath: .bindingMode
+                  reason: FieldValueForbidden
                 - rule: "has(self.pod) ? has(oldSelf.pod) && self.pod == oldSelf.pod : !has(oldSelf.pod)"
                   message: pod cannot be changed; create a new object instead
                   fieldPath: .pod
@@ -90,6 +94,9 @@ spec:
                   message: restoreFrom cannot be changed; create a new object instead
                   fieldPath: .restoreFrom
                   reason: FieldValueForbidden
+                - rule: "!has(self.bindingMode) || self.bindingMode == 'Immediate' || self.mode == 'RuntimePodLocal'"
+                  message: WaitForFirstRun requires the mode RuntimePodLocal
+                  fieldPath: .bindingMode
                 - rule: "!has(self.pod) || self.mode == 'DedicatedPod'"
                   message: pod requires the mode DedicatedPod
                   fieldPath: .pod
@@ -109,6 +116,12 @@ spec:
                     - RuntimePodLocal
                     - DedicatedPod
                   default: RuntimePodLocal
+                bindingMode:
+                  description: When the workspace gets its Pod. `Immediate`, the default, selects a ready Pod by a hash of the workspace's UID. `WaitForFirstRun` selects a Pod with free capacity for the workspace's first Run, and requires the mode `RuntimePodLocal`.
+                  type: string
+                  enum:
+                    - Immediate
+                    - WaitForFirstRun
                 pod:
                   description: Containers of the workspace's Pod. Requires the mode `DedicatedPod`, and images that the Runtime lists in `isolatedPods.allowedImages`.
                   type: object

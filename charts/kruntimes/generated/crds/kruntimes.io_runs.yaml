@@ -1322,6 +1322,10 @@ spec:
                   description: Human-readable details about the current state.
                   type: string
                   maxLength: 4096
+                nominatedPodUID:
+                  description: UID of the Pod that the scheduler has chosen for a Pending Run whose workspace is not bound yet.
+                  type: string
+                  maxLength: 64
                 assignedPod:
                   description: Name of the Pod to which the Run is assigned.
                   type: string

@@ -182,7 +182,7 @@ spec:
                           type: string
                           maxLength: 8192
                       timeout:
-                        description: Maximum duration of the job.
+                        description: Maximum duration of the job. Waiting behind other work before the first step does not count.
                         type: string
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         maxLength: 32

@@ -1,17 +1,19 @@
 import { expect, test } from "vitest";
 import { agentVersions } from "#api/agent-version.ts";
 import type { RuntimeIdentity } from "#api/kinds/program-identity.ts";
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { podTemplate } from "#controllers/runtime-pool/pod-template.ts";
-import { isUpToDate } from "./up-to-date.ts";
+import type { PodTemplateSpec } from "#kube/builtin.ts";
+import { featuresOfPod } from "./pod-view.ts";
+import { isUpToDate, promisedFeatures } from "./up-to-date.ts";
+
+const suits = (pod: PodTemplateSpec, runtime: RuntimeSpec) => isUpToDate(featuresOfPod(pod), promisedFeatures(runtime));
 
 test("a new workspace avoids a Pod that could never start a step with limits", () => {
   const spec = { containers: [{ name: "runtime", image: "bash" }] };
   const isUsable = (version: number) =>
-    isUpToDate(
-      { metadata: { annotations: { [annotations.agentVersion]: `${version}` } }, spec },
-      { template: { spec } },
-    );
+    suits({ metadata: { annotations: { [annotations.agentVersion]: `${version}` } }, spec }, { template: { spec } });
   expect([agentVersions.limits - 1, agentVersions.current].map(isUsable)).toEqual([false, true]);
 });
 
@@ -24,5 +26,5 @@ test.each<[RuntimeIdentity | undefined, boolean]>([
   const template = { spec: { containers: [{ name: "runtime", image: "debian" }] } };
   const before = { metadata: { name: "bash", uid: "u" }, spec: { template, ...(identity && { identity }) } };
   const pod = podTemplate(before, { image: "kruntimes", clusterUid: "c" });
-  expect(isUpToDate(pod, { template, identity: { serviceAccountName: "new", audiences: ["vault"] } })).toBe(expected);
+  expect(suits(pod, { template, identity: { serviceAccountName: "new", audiences: ["vault"] } })).toBe(expected);
 });

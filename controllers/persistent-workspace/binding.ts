@@ -1,0 +1,72 @@
+/** Chooses the Pod of a Pending workspace, or explains why there is none yet. */
+import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { awaitsFirstRun } from "#api/workspace-binding.ts";
+import { isDraining, isReady } from "#controllers/pods.ts";
+import { maxUpdateWaitMs } from "#controllers/scheduler/up-to-date.ts";
+import type { Pod } from "#kube/builtin.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
+import type { UnboundReason, WorkspaceFields } from "#machines/persistent-workspace/status.ts";
+import { fnv1a32 } from "#util/hash.ts";
+import { parseTime } from "#util/time.ts";
+import { podProgress, type SeenPod } from "./dedicated-pod.ts";
+import { isOfJob } from "./jobs.ts";
+
+export interface BindingState {
+  readonly workspace: PersistentWorkspace;
+  readonly activeRuns: number;
+  readonly runtimeExists: boolean;
+  /** The Runtime's ready Pods that accept new work. */
+  readonly candidates: readonly Pod[];
+  /** Whether all candidates lack something that the Runtime's newer Pods will have. */
+  readonly areOutdated: boolean;
+  /** The Pods that the scheduler has nominated for the Runs of a workspace that waits for its first Run. */
+  readonly nominatedPodUIDs: readonly string[];
+  /** Set if the workspace is waiting for a dedicated Pod of an existing Runtime. */
+  readonly dedicated?: SeenPod;
+}
+
+/** Returns the same Pod for the same candidates. For a limited time, it returns none if better Pods are on their way. */
+export function choosePod(state: BindingState & ReconcileTime): Pod | undefined {
+  const { workspace, candidates, nominatedPodUIDs, areOutdated, dedicated, hasPassed } = state;
+  if (dedicated?.pod && isReady(dedicated.pod) && !isDraining(dedicated.pod)) return dedicated.pod;
+  const pod = awaitsFirstRun(workspace)
+    ? candidates.find(({ metadata }) => nominatedPodUIDs.includes(metadata.uid))
+    : podByHash(state);
+  if (pod === undefined) return undefined;
+  // An older agent would ignore `restoreFrom`, and create an empty directory.
+  if (workspace.spec.restoreFrom && agentVersionOf(pod) < agentVersions.savedWorkspaces) return undefined;
+  const created = parseTime(workspace.metadata.creationTimestamp) ?? 0;
+  return areOutdated && !hasPassed(created + maxUpdateWaitMs) ? undefined : pod;
+}
+
+function podByHash({ workspace, candidates }: BindingState): Pod | undefined {
+  const sorted = candidates.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  return sorted[fnv1a32(workspace.metadata.uid) % sorted.length];
+}
+
+/** Returns undefined if there is nothing to report. */
+export function whyUnbound(
+  state: BindingState & ReconcileTime,
+  status: WorkspaceFields,
+): { reason: UnboundReason; message: string } | undefined {
+  const { workspace, candidates, runtimeExists, activeRuns, dedicated } = state;
+  const { runtime } = workspace.spec;
+  if (dedicated !== undefined) {
+    const { message, isQueued } = podProgress(dedicated, state);
+    if (message === undefined) return undefined;
+    return { reason: isQueued ? "InsufficientCapacity" : "NoReadyRuntimePods", message };
+  }
+  if (!runtimeExists && candidates.length === 0)
+    return { reason: "RuntimeNotFound", message: `there is no Runtime ${runtime}` };
+  if (awaitsFirstRun(workspace) && (candidates.length > 0 || activeRuns === 0)) {
+    // The workspace of every job starts like this, so the write is only worth replacing an earlier reason.
+    if (isOfJob(workspace) && status.reason === undefined) return undefined;
+    return { reason: "WaitingForFirstRun", message: "the workspace gets its Pod when its first Run can start" };
+  }
+  const message =
+    candidates.length === 0
+      ? `Runtime ${runtime} has no ready Pod`
+      : `waiting for Runtime ${runtime} to replace its outdated Pods`;
+  return { reason: "NoReadyRuntimePods", message };
+}

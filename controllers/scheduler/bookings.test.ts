@@ -1,0 +1,173 @@
+import { expect, test } from "vitest";
+import { agentVersions } from "#api/agent-version.ts";
+import { annotations } from "#api/labels.ts";
+import { maxOvertaken } from "./engine.ts";
+import { makePod, makeRun, makeRuntime, makeWorkspace, type RunOptions } from "./testing/builders.ts";
+import { FakeCluster } from "./testing/fake-cluster.ts";
+import { maxUpdateWaitMs } from "./up-to-date.ts";
+
+const noon = 12 * 3600;
+
+/** The Runs `w-1`, `w-2` and so on use the workspace `w`. */
+class Fixture extends FakeCluster {
+  constructor(slots: number, ...pods: string[]) {
+    super();
+    this.withRuntime({ runs: slots });
+    for (const name of pods) this.setPod(name, { capacity: { runs: slots } });
+  }
+
+  setPod(...[name, options]: Parameters<typeof makePod>): void {
+    const pod = makePod(name, options);
+    const current = { ...pod.metadata.annotations, [annotations.agentVersion]: `${agentVersions.current}` };
+    this.pods.set({ ...pod, metadata: { ...pod.metadata, annotations: current } });
+  }
+
+  setWorkspace(name: string, pod?: string): void {
+    const workspace = makeWorkspace(
+      name,
+      pod ? { phase: "Bound", boundPod: pod, boundPodUID: `uid-${pod}` } : undefined,
+    );
+    this.workspaces.set({ ...workspace, spec: { ...workspace.spec, bindingMode: "WaitForFirstRun" } });
+  }
+
+  add(name: string, options: RunOptions = {}): void {
+    const [workspace = ""] = name.split("-");
+    if (!this.workspaces.truth.has(`ns/${workspace}`)) this.setWorkspace(workspace);
+    const run = makeRun(name, {
+      group: workspace,
+      created: noon,
+      spec: { workspace: { name: workspace } },
+      ...options,
+    });
+    const marked = { ...run.metadata.annotations, [annotations.handoffSeconds]: "10" };
+    this.runs.set({ ...run, metadata: { ...run.metadata, annotations: marked } });
+  }
+
+  finish(name: string): void {
+    this.settle();
+    this.setStatus(`ns/${name}`, { phase: "Succeeded" });
+  }
+
+  /** Returns the Pod of each Run, with a question mark if it is only nominated. */
+  podsOf(...names: string[]): (string | undefined)[] {
+    this.settle();
+    return names.map((name) => {
+      const { assignedPod, nominatedPodUID } = this.runs.truth.get(`ns/${name}`)?.status ?? {};
+      return nominatedPodUID ? `${nominatedPodUID.replace("uid-", "")}?` : assignedPod;
+    });
+  }
+}
+
+test("a nomination keeps its slot from all other Runs, however long the binding takes", () => {
+  const cluster = new Fixture(1, "a");
+  cluster.add("w-1");
+  cluster.settle();
+  cluster.add("x-1");
+  cluster.runs.set(makeRun("plain"));
+  cluster.elapse(300_000);
+  expect(cluster.podsOf("w-1", "x-1", "plain")).toEqual(["a?", undefined, undefined]);
+  cluster.setWorkspace("w", "a");
+  expect(cluster.podsOf("w-1", "x-1", "plain")).toEqual(["a", undefined, undefined]);
+});
+
+test.each(["lost", "unseen"] as const)("a slot is nominated once if the write is %s", (fault) => {
+  const cluster = new Fixture(1, "a");
+  cluster.add("w-1");
+  cluster.add("x-1");
+  cluster.deliver();
+  cluster.decide();
+  for (const task of cluster.tasks.splice(0)) cluster.perform(task, fault);
+  cluster.decide();
+  cluster.elapse(5000);
+  expect(cluster.podsOf("w-1", "x-1").sort()).toEqual(["a?", undefined]);
+});
+
+test("only one Run of a workspace is nominated, and a binding overrides the nomination", () => {
+  const cluster = new Fixture(1, "a", "b");
+  cluster.add("w-1");
+  cluster.add("w-2");
+  expect(cluster.podsOf("w-1", "w-2")).toEqual(["a?", undefined]);
+  cluster.setWorkspace("w", "b");
+  cluster.add("x-1");
+  expect(cluster.podsOf("w-1", "x-1")).toEqual(["b", "a?"]);
+});
+
+test("another Pod is nominated if the first one begins to drain", () => {
+  const cluster = new Fixture(1, "a", "b");
+  cluster.add("w-1");
+  cluster.settle();
+  cluster.setPod("a", { draining: true });
+  expect(cluster.podsOf("w-1")).toEqual(["b?"]);
+});
+
+test("a first Run never gets an isolated Pod", () => {
+  const cluster = new Fixture(1);
+  cluster.setPod("a", { isolated: true });
+  cluster.add("w-1");
+  expect(cluster.podsOf("w-1")).toEqual([undefined]);
+});
+
+test("a first Run accepts an outdated Pod only after a wait", () => {
+  const cluster = new Fixture(1, "a");
+  const runtime = makeRuntime();
+  cluster.runtimes.set({ ...runtime, spec: { ...runtime.spec, secrets: ["new"] } });
+  cluster.add("w-1");
+  expect(cluster.podsOf("w-1")).toEqual([undefined]);
+  cluster.elapse(maxUpdateWaitMs);
+  expect(cluster.podsOf("w-1")).toEqual(["a?"]);
+});
+
+test("after a restart, nominated and continuing Runs come before first Runs", () => {
+  const cluster = new Fixture(2, "a");
+  cluster.add("x-1");
+  cluster.add("y-1", { status: { nominatedPodUID: "uid-a" } });
+  cluster.setWorkspace("w", "a");
+  cluster.add("w-2");
+  expect(cluster.podsOf("x-1", "y-1", "w-2")).toEqual([undefined, "a?", "a"]);
+});
+
+test("a handoff excludes first Runs until it expires", () => {
+  const cluster = new Fixture(1, "a");
+  cluster.setWorkspace("w", "a");
+  cluster.add("w-1");
+  cluster.add("x-1");
+  cluster.finish("w-1");
+  cluster.elapse(9999);
+  expect(cluster.podsOf("x-1")).toEqual([undefined]);
+  cluster.elapse(1);
+  expect(cluster.podsOf("x-1")).toEqual(["a?"]);
+});
+
+test("an ordinary Run takes a handed-off slot only if no other slot is free", () => {
+  const cluster = new Fixture(1, "a", "b");
+  cluster.setWorkspace("w", "a");
+  cluster.add("w-1");
+  cluster.finish("w-1");
+  for (const name of ["one", "two"]) cluster.runs.set(makeRun(name));
+  expect(cluster.podsOf("one", "two")).toEqual(["b", "a"]);
+});
+
+test.each([
+  [30, undefined],
+  [600, "a?"],
+])("while a Run backs off for %i seconds, a first Run gets %s", (seconds, pod) => {
+  const cluster = new Fixture(1, "a");
+  cluster.setWorkspace("w", "a");
+  cluster.add("w-1", { status: { nextAttemptTime: new Date(cluster.wall + seconds * 1000).toISOString() } });
+  cluster.add("x-1");
+  expect(cluster.podsOf("x-1")).toEqual([pod]);
+});
+
+test("a sequence continues on a Pod that is reserved for a large Run", () => {
+  const cluster = new Fixture(2, "a");
+  cluster.setWorkspace("w", "a");
+  cluster.add("large-1", { requests: { runs: 2 } });
+  for (let step = 1; step <= 2 * maxOvertaken; step++) {
+    cluster.add(`w-${step}`);
+    expect(cluster.podsOf(`w-${step}`)).toEqual(["a"]);
+    cluster.finish(`w-${step}`);
+  }
+  expect(cluster.engine.ledger.holding).toBe(1);
+  cluster.elapse(10_000);
+  expect(cluster.podsOf("large-1")).toEqual(["a?"]);
+});

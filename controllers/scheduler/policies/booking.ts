@@ -1,0 +1,100 @@
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { defaultMaxBackoffMs } from "#api/runs.ts";
+import { awaitsFirstRun } from "#api/workspace-binding.ts";
+import { podKey } from "../pod-view.ts";
+import { type Booking, couldFit, type Slot } from "../slot.ts";
+import { maxUpdateWaitMs } from "../up-to-date.ts";
+import type { Standing, Workload } from "../workload.ts";
+
+/** Capacity that the Runs of a workspace have been given. It is kept only in memory. */
+export interface Grant {
+  readonly booking: Booking;
+  /** How long the grant lasts while the workspace has no Run. */
+  readonly handoffMs: number;
+  /** The monotonic time since which the workspace has had no Run. */
+  readonly idleSince?: number;
+}
+
+/** The oldest Run of a workspace that is active or can still start. */
+export interface NextRun {
+  readonly run: Workload;
+  readonly isCharged: boolean;
+  /** The remaining time until its next attempt is due. */
+  readonly backoffMs: number;
+  readonly ageMs: number;
+  readonly nominatedPodUID: string | undefined;
+}
+
+export interface BookingFacts {
+  readonly workspace: PersistentWorkspace | undefined;
+  readonly next: NextRun | undefined;
+  /** The grant of the previous plan. */
+  readonly grant: Grant | undefined;
+  /** The monotonic time. */
+  readonly now: number;
+  slot(podKey: string): Slot | undefined;
+}
+
+export interface BookingPlan {
+  readonly booking?: Booking;
+  readonly grant?: Grant;
+  /** The standing of the next Run. A nominated Run stays out of the queue until its workspace is bound. */
+  readonly standing?: Standing | "nominated";
+  readonly acceptsOutdatedPod?: boolean;
+  /** The Pod on whose state the plan depends. */
+  readonly podKey?: string;
+  /** The monotonic time at which the plan changes without an event. */
+  readonly due?: number;
+}
+
+/** Decides which capacity is booked for a workspace, and how its next Run is queued. */
+export function planBooking(facts: BookingFacts): BookingPlan {
+  const { workspace, next } = facts;
+  if (workspace === undefined || workspace.metadata.deletionTimestamp !== undefined) return {};
+  if (next !== undefined && next.run.runtime !== workspace.spec.runtime) return {};
+  if (awaitsFirstRun(workspace)) return next === undefined ? {} : planUnbound(facts, next);
+
+  const { phase, boundPodUID = "", save } = workspace.status ?? {};
+  if (phase !== "Bound" || save?.request !== undefined) return {};
+  if (next !== undefined) return planBound(facts, next, podKey(workspace.metadata.namespace, boundPodUID));
+  // A workspace gets its TTL when its sequence has ended, which can be earlier than its last Run expected.
+  return workspace.spec.ttlSecondsAfterUnused === undefined ? planHandoff(facts) : {};
+}
+
+/** A nomination does not expire while its Pod is available, because a slow controller would still bind the workspace there. */
+function planUnbound({ slot, now }: BookingFacts, { run, nominatedPodUID, ageMs }: NextRun): BookingPlan {
+  const unplaced: BookingPlan =
+    ageMs < maxUpdateWaitMs
+      ? { standing: "first", due: now + Math.ceil(maxUpdateWaitMs - ageMs) }
+      : { standing: "first", acceptsOutdatedPod: true };
+  if (nominatedPodUID === undefined) return unplaced;
+  const key = podKey(run.namespace, nominatedPodUID);
+  const view = slot(key)?.view;
+  if (view?.availability !== "available" || view.pool !== run.pool) return { ...unplaced, podKey: key };
+  const booking: Booking = { kind: "nominated", podKey: key, requests: run.requests };
+  return { standing: "nominated", booking, grant: { booking, handoffMs: 0 }, podKey: key };
+}
+
+function planBound({ grant, slot, now }: BookingFacts, next: NextRun, key: string): BookingPlan {
+  const { requests, group, handoffMs } = next.run;
+  const isInSequence = group !== "";
+  if (next.isCharged)
+    return isInSequence ? { grant: { booking: { kind: "handedOff", podKey: key, requests }, handoffMs } } : {};
+  if (next.backoffMs > defaultMaxBackoffMs) return { due: now + Math.ceil(next.backoffMs - defaultMaxBackoffMs) };
+
+  const pod = slot(key);
+  if (pod === undefined || !couldFit(pod, requests)) return { podKey: key };
+  if (grant?.booking.podKey === key) {
+    const booking = { ...grant.booking, requests };
+    return { standing: "booked", booking, grant: { booking, handoffMs }, podKey: key };
+  }
+  if (!isInSequence) return {};
+  return { standing: "returning", booking: { kind: "awaited", podKey: key, requests }, podKey: key };
+}
+
+function planHandoff({ grant, now }: BookingFacts): BookingPlan {
+  if (grant === undefined) return {};
+  const { booking, handoffMs, idleSince = now } = grant;
+  const due = idleSince + handoffMs;
+  return now < due ? { booking, grant: { ...grant, idleSince }, due } : {};
+}

@@ -1,0 +1,41 @@
+import { agentVersions } from "#api/agent-version.ts";
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { listedKeys } from "#api/references.ts";
+import { describeStore } from "#api/store-location.ts";
+
+/** How long a workspace waits for an up-to-date Pod. A quota or a full cluster may prevent such a Pod from ever starting. */
+export const maxUpdateWaitMs = 120_000;
+
+/** What a Pod provides to its Runs, or what a Runtime's spec promises them. */
+export interface PodFeatures {
+  /** Keys of the Secrets and ConfigMaps that Runs can refer to. */
+  readonly references: readonly string[];
+  /** The location of the artifact store. */
+  readonly store?: string | undefined;
+  /** The Pod is ready only if it confines its Runs. */
+  readonly requiresConfinement?: true;
+  /** The ServiceAccount whose tokens programs can get. */
+  readonly serviceAccountName?: string | undefined;
+  readonly agentVersion: number;
+}
+
+export function promisedFeatures(spec: RuntimeSpec): PodFeatures {
+  return {
+    references: listedKeys(spec),
+    store: describeStore(spec.artifactStore),
+    ...(spec.confinement === "Required" && { requiresConfinement: true }),
+    serviceAccountName: spec.identity?.serviceAccountName,
+    agentVersion: spec.saveWorkspaces ? agentVersions.savedWorkspaces : agentVersions.limits,
+  };
+}
+
+/** Whether a Pod provides everything that its Runtime promises. The Runs of a bound workspace cannot wait for a newer Pod. */
+export function isUpToDate(pod: PodFeatures, promised: PodFeatures): boolean {
+  return (
+    pod.agentVersion >= promised.agentVersion &&
+    pod.store === promised.store &&
+    (!promised.requiresConfinement || pod.requiresConfinement === true) &&
+    pod.serviceAccountName === promised.serviceAccountName &&
+    promised.references.every((key) => pod.references.includes(key))
+  );
+}

@@ -1,0 +1,112 @@
+/** Guarantee 9: a job that nothing else holds back starts promptly if a suitable Pod has unreserved capacity. */
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { Run } from "#api/kinds/run.ts";
+import { annotations, labels } from "#api/labels.ts";
+import type { Amounts } from "#api/quantity.ts";
+import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
+import { isTerminal, requestsOf } from "#api/runs.ts";
+import { conditionOf, type Pod, pods, replicaSets } from "#kube/builtin.ts";
+import { parseTime } from "#util/time.ts";
+import type { Rule } from "../rules/rule.ts";
+import type { World } from "../world.ts";
+import { isSuspended, ownerOf } from "./views.ts";
+
+/** How long a job may wait beside free capacity, in milliseconds. */
+const promptMs = 5000;
+const intervalMs = 500;
+/** How long the job of a suspended run keeps its capacity. */
+const suspendedMs = 30_000;
+
+const sizeOf = (run: Run): Amounts => requestsOf(run.spec) ?? {};
+const isPending = (run: Run): boolean => (run.status?.phase ?? "Pending") === "Pending";
+
+/** Whether the Run is the first step of a job on a shared Pod, and has never had a Pod. */
+function awaitsStart(world: World, run: Run): boolean {
+  if (!isPending(run) || run.status?.assignmentEpoch || run.spec.termination) return false;
+  const workspace = world.object(persistentWorkspaces, run.spec.workspace?.name ?? "");
+  if (workspace?.spec.mode !== "RuntimePodLocal" || workspace.metadata.deletionTimestamp !== undefined) return false;
+  const job = ownerOf(world, run)?.status?.jobs?.[run.metadata.labels?.[labels.job] ?? ""];
+  const first = job?.steps?.flatMap((step) => step.steps ?? [step]).find(({ runName }) => runName !== undefined);
+  return first?.runName === run.metadata.name && job?.opened?.filesOf === undefined;
+}
+
+function isSuitable(world: World, { metadata, status }: Pod, run: Run): boolean {
+  const runtime = world.object(runtimes, run.spec.runtime);
+  const set = world.object(replicaSets, metadata.ownerReferences?.[0]?.name ?? "");
+  return (
+    runtime !== undefined &&
+    set?.metadata.ownerReferences?.[0]?.uid === runtime.metadata.uid &&
+    metadata.labels?.[labels.isolation] === undefined &&
+    metadata.annotations?.[annotations.draining] === undefined &&
+    metadata.deletionTimestamp === undefined &&
+    conditionOf(status?.conditions, "Ready")?.status === "True"
+  );
+}
+
+/** Returns the Run whose requests the job of a workspace keeps between two steps. */
+function keptFor(world: World, workspace: PersistentWorkspace): Run | undefined {
+  const flow = ownerOf(world, workspace);
+  const phase = flow?.status?.jobs?.[workspace.metadata.labels?.[labels.job] ?? ""]?.phase;
+  if (workspace.spec.ttlSecondsAfterUnused !== undefined || (phase !== "Running" && phase !== "Stopping"))
+    return undefined;
+  const steps = world.objects(runs).filter(({ spec }) => spec.workspace?.name === workspace.metadata.name);
+  const current = steps.find(({ status }) => !isTerminal(status?.phase));
+  if (current !== undefined) return isPending(current) ? current : undefined;
+  const idleMs = world.clock.now() - Math.max(...steps.map(({ status }) => parseTime(status?.completionTime) ?? 0));
+  return isSuspended(world, flow) && idleMs > suspendedMs ? undefined : steps[0];
+}
+
+function hasUnreservedCapacity(world: World, { metadata }: Pod, run: Run): boolean {
+  const capacity: Amounts = JSON.parse(metadata.annotations?.[annotations.capacity] ?? "{}");
+  const fitTogether = (work: readonly Run[]) =>
+    Object.keys(sizeOf(work[0] ?? run)).every(
+      (name) => work.reduce((sum, each) => sum + (sizeOf(each)[name] ?? 0), 0) <= (capacity[name] ?? 0),
+    );
+  const others = world.objects(runs).filter((each) => each !== run && !isTerminal(each.status?.phase));
+  const assigned = others.filter(({ status }) => status?.assignedPodUID === metadata.uid);
+  const kept = world
+    .objects(persistentWorkspaces)
+    .filter(({ status }) => status?.boundPodUID === metadata.uid)
+    .flatMap((workspace) => keptFor(world, workspace) ?? []);
+  const used = [...assigned, ...kept.filter((each) => each !== run)];
+  // The scheduler may have reserved the Pod for a larger Run that has waited longer.
+  const mayHaveReserved = (each: Run) =>
+    isPending(each) && each.spec.runtime === run.spec.runtime && fitTogether([each]) && !fitTogether([each, ...used]);
+  return fitTogether([run, ...used]) && !(used.length > 0 && others.some(mayHaveReserved));
+}
+
+/** A scheduler that is down cannot be prompt. In worlds with such faults, `progress.ts` checks that jobs start eventually. */
+export function placementRules(world: World): Rule {
+  /** Since when each Pod has had capacity for each waiting Run. */
+  let freeSince = new Map<string, number>();
+  let isScheduled = false;
+
+  function schedule(): void {
+    if (isScheduled || world.faults.hasDisturbedControlPlane) return;
+    isScheduled = true;
+    world.clock.after(intervalMs, check);
+  }
+
+  function check(): void {
+    const now = world.clock.monotonic();
+    const before = freeSince;
+    freeSince = new Map();
+    isScheduled = false;
+    for (const run of world.objects(runs).filter((each) => awaitsStart(world, each))) {
+      for (const pod of world.objects(pods).filter((each) => isSuitable(world, each, run))) {
+        const key = `${run.metadata.uid} ${pod.metadata.uid}`;
+        if (hasUnreservedCapacity(world, pod, run)) freeSince.set(key, before.get(key) ?? now);
+        const waitedMs = now - (freeSince.get(key) ?? now);
+        world.check(
+          "a job starts promptly if a Pod has unreserved capacity",
+          waitedMs <= promptMs,
+          `Run ${run.metadata.name}`,
+          `it has waited ${waitedMs} ms beside Pod ${pod.metadata.name}`,
+        );
+      }
+    }
+    if (freeSince.size > 0) schedule();
+  }
+
+  return { change: schedule };
+}
