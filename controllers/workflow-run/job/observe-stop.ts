@@ -1,5 +1,6 @@
 /** The facts that every kind of job reports when it must stop, or when it fails. */
 
+import { deadlineOf } from "#api/job-times.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
@@ -14,7 +15,6 @@ import { chainOf } from "#workflows/plan.ts";
 import { memberOf, progressOfNeeds } from "#workflows/values.ts";
 import { whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateFlag, evaluateIf } from "../conditions.ts";
-import { deadlineOf } from "../run/context.ts";
 import { shortMessage } from "../status/budget.ts";
 import { type JobContext, jobTimeoutMs, jobValuesOf, type RunStop } from "./context.ts";
 
