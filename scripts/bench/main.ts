@@ -18,6 +18,7 @@ const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   e2b: () => import("./e2b.ts"),
   functions: () => import("./functions.ts"),
   interpreter: () => import("./interpreter.ts"),
+  jobs: () => import("./jobs.ts"),
   scale: () => import("./scale.ts"),
   scheduler: () => import("./scheduler.ts"),
   snapshots: () => import("./snapshots.ts"),

@@ -1,0 +1,52 @@
+/** The work that `npm run bench -- jobs` measures, and the time that it would take without any overhead. */
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+
+/** The seconds for which each step of a job sleeps. */
+export type SleepingJob = readonly number[];
+
+export interface Workload {
+  readonly title: string;
+  /** The jobs of each workflow. All workflows are submitted together, in this order. */
+  readonly workflows: readonly (readonly SleepingJob[])[];
+  /** Jobs that are already running, and that each occupy a slot. They are not measured. */
+  readonly background?: readonly SleepingJob[];
+  readonly startsFromZero?: boolean;
+}
+
+export const podCount = 4;
+export const slotsPerPod = 2;
+
+export const freeSlots = ({ background = [] }: Workload): number => podCount * slotsPerPod - background.length;
+
+export const copies = <T>(count: number, value: T): T[] => Array.from({ length: count }, () => value);
+
+/** Jobs of 1 to 60 seconds with two to four steps. The distribution is log-uniform, so most jobs are short. */
+function mixedJobs(count: number, seed: number): SleepingJob[] {
+  const random = seededRandom(seed);
+  return Array.from({ length: count }, () => {
+    const seconds = Math.round(60 ** random.next());
+    const steps = 2 + Math.floor(3 * random.next());
+    return copies(steps, Number((seconds / steps).toFixed(2)));
+  });
+}
+
+export const createWorkloads = (seed: number): Readonly<Record<string, Workload>> => ({
+  equal: { title: "8 jobs of 20 s", workflows: [copies(8, [20])] },
+  mixed: { title: "24 jobs of 1 to 60 s", workflows: [mixedJobs(24, seed)] },
+  short: {
+    title: "12 workflows of 2 s beside 4 long jobs",
+    workflows: copies(12, [[2]]),
+    background: copies(4, [60]),
+  },
+  zero: { title: "8 jobs of 10 s from zero Pods", workflows: [copies(8, [10])], startsFromZero: true },
+});
+
+/** Returns when the last job ends if each job, in order, takes the first slot that becomes free. */
+export function idealSeconds(jobs: readonly SleepingJob[], slots: number): number {
+  const freeAt = copies(slots, 0);
+  for (const steps of jobs) {
+    const start = Math.min(...freeAt);
+    freeAt[freeAt.indexOf(start)] = steps.reduce((sum, seconds) => sum + seconds, start);
+  }
+  return Math.max(...freeAt);
+}
