@@ -46,6 +46,11 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "runtime/{snapshots,agent/storage}/**",
     "{machines,controllers/workflow-run}/job/*move*",
   ],
+  placement: [
+    ...long("placement"),
+    "controllers/{scheduler,persistent-workspace,workflow-run/job}/**",
+    "runtime/agent/storage/**",
+  ],
   gvisor: [...long("gvisor"), "{runtime,lib/files,controllers/runtime-pool}/**"],
   clients: [...long("client"), "{sdk,gateway,extension-api,test/clients}/**"],
   functions: [...long("functions"), "**/{function,functions}/**"],
