@@ -7,10 +7,10 @@ import { promisify } from "node:util";
 
 /** The flags select the data that the tests store with each release. See the `upgrade-*.ts` files. */
 export const releases = [
-  { commit: "051c863", hasAddOns: false, hasSchedule: false, hasStoredRuns: false },
-  { commit: "e3f56b6", hasAddOns: true, hasSchedule: false, hasStoredRuns: false },
-  { commit: "14d9c59", hasAddOns: true, hasSchedule: true, hasStoredRuns: true },
-  { commit: "f7e2687", hasAddOns: true, hasSchedule: true, hasStoredRuns: true },
+  { commit: "051c863", hasAddOns: false, hasSchedule: false, hasStoredRuns: false, hasDurableJobs: false },
+  { commit: "e3f56b6", hasAddOns: true, hasSchedule: false, hasStoredRuns: false, hasDurableJobs: false },
+  { commit: "14d9c59", hasAddOns: true, hasSchedule: true, hasStoredRuns: true, hasDurableJobs: false },
+  { commit: "f7e2687", hasAddOns: true, hasSchedule: true, hasStoredRuns: true, hasDurableJobs: true },
 ] as const;
 
 /** Returns a checkout of the release with its own packages. It is created once per machine, from the Git history. */

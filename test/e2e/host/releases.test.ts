@@ -15,11 +15,13 @@ import { ServerProcess } from "#test/integration/support/server-process.ts";
 import { until } from "#test/integration/support/until.ts";
 import { checkOutRelease, releases } from "#test/support/releases.ts";
 import { expectAddOns, storeAddOns } from "#test/support/upgrade-add-ons.ts";
+import { expectSavedWorkspace, storeSavedWorkspace } from "#test/support/upgrade-saved-workspace.ts";
 import { expectSchedule, startSchedule } from "#test/support/upgrade-schedule.ts";
 import { expectRuns, storeRuns } from "#test/support/upgrade-stored-runs.ts";
 import { acrossUpgrade } from "#test/support/upgrade-workflow.ts";
 
-describe.each(releases)("compatibility with $commit", ({ commit, hasAddOns, hasSchedule, hasStoredRuns }) => {
+describe.each(releases)("compatibility with $commit", (release) => {
+  const { commit, hasAddOns, hasSchedule, hasStoredRuns, hasDurableJobs } = release;
   let checkout: string;
   beforeAll(async () => {
     checkout = await checkOutRelease(commit);
@@ -60,6 +62,7 @@ describe.each(releases)("compatibility with $commit", ({ commit, hasAddOns, hasS
       await storeAddOns(cluster);
     }
     const storedRuns = hasStoredRuns ? await storeRuns(server.client) : undefined;
+    if (hasDurableJobs) await storeSavedWorkspace(server.client);
     await server.end("stop");
 
     server = await ServerProcess.start(directory.path);
@@ -83,6 +86,7 @@ describe.each(releases)("compatibility with $commit", ({ commit, hasAddOns, hasS
     await using cluster = await connect({ kubeconfig: server.kubeconfig });
     if (hasAddOns) await expectAddOns(cluster);
     if (storedRuns) await expectRuns(server.client, cluster, storedRuns);
+    if (hasDurableJobs) await expectSavedWorkspace(server.client);
     if (hasSchedule) await expectSchedule(server.client, namespace);
   });
 });

@@ -15,10 +15,21 @@ import {
   release,
 } from "#test/cluster/platform.ts";
 import { script } from "#test/cluster/setup.ts";
-import { adminClient, apply, helm, kubectl, testNamespace, until, untilGone } from "#test/cluster/support.ts";
+import {
+  adminClient,
+  apply,
+  helm,
+  kubectl,
+  nodeAddress,
+  testNamespace,
+  until,
+  untilGone,
+} from "#test/cluster/support.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
+import { startLedger } from "#test/support/ledger.ts";
 import { checkOutRelease, releases } from "#test/support/releases.ts";
 import { expectAddOns, storeAddOns } from "#test/support/upgrade-add-ons.ts";
+import { startQueuedJobs } from "#test/support/upgrade-queued-jobs.ts";
 import { expectSchedule, startSchedule } from "#test/support/upgrade-schedule.ts";
 import { acrossUpgrade } from "#test/support/upgrade-workflow.ts";
 
@@ -26,7 +37,7 @@ const waiting = ["-n", platformNamespace, "--wait"];
 
 afterAll(() => installPlatform());
 
-describe.each(releases)("from $commit", ({ commit, hasAddOns, hasSchedule }) => {
+describe.each(releases)("from $commit", ({ commit, hasAddOns, hasSchedule, hasDurableJobs }) => {
   beforeAll(async () => {
     const checkout = await checkOutRelease(commit);
     script("release-image.sh", checkout, commit);
@@ -68,9 +79,12 @@ describe.each(releases)("from $commit", ({ commit, hasAddOns, hasSchedule }) => 
     if (hasSchedule) await startSchedule(client, namespace);
     await using cluster = await connect({ kubeconfig: inject("kubeconfig"), namespace });
     if (hasAddOns) await storeAddOns(cluster);
+    using ledger = await startLedger(await nodeAddress());
+    const finishQueuedJobs = hasDurableJobs ? await startQueuedJobs(client, namespace, ledger) : undefined;
 
     await change();
 
+    await finishQueuedJobs?.();
     const log = () =>
       kubectl(["get", "--raw", `/apis/logs.kruntimes.io/v1alpha1/namespaces/${namespace}/runs/running/log`]);
     await expect.poll(log, { timeout: 60_000, interval: 500 }).toContain("begun");
