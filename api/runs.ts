@@ -55,6 +55,8 @@ export interface Retry extends RetryRules {
   /** The total number of attempts, at least 1. */
   readonly maxAttempts: number;
   readonly reasons: readonly RunFailureReason[];
+  /** Set if a policy specifies a single attempt. The program then never starts again, whatever the cause of its failure. */
+  readonly atMostOnce?: true;
 }
 
 export interface FailureCause {
@@ -74,6 +76,7 @@ export function retryOf(spec: Pick<RunSpec, "retryPolicy">): Retry {
     maxAttempts: policy?.maxAttempts ?? 1,
     backoffMs: parseDuration(policy?.backoff) ?? defaultBackoffMs,
     reasons: policy?.retryableReasons ?? [],
+    ...(policy?.maxAttempts === 1 && { atMostOnce: true }),
     ...(maxBackoffMs !== undefined && { maxBackoffMs }),
     ...(policy?.retryableExitCodes && { exitCodes: policy.retryableExitCodes }),
   };
@@ -114,6 +117,7 @@ export function withExcused(
   { attempts = [] }: Pick<RunStatus, "attempts">,
   reason: RunFailureReason,
 ): Retry {
+  if (retry.atMostOnce) return retry;
   const lost = [...attempts, { reason }].filter((attempt) => attempt.reason === "PodOutOfMemory").length;
   const isExcused = reason === "PodOutOfMemory" && lost <= maxExcused;
   return {

@@ -59,3 +59,10 @@ test("a program that is killed alone reports OutOfMemory, which a policy for Exi
   await world.assign("one");
   expect((await world.untilOver("one")).attempts).toMatchObject([{ reason: "OutOfMemory", exitCode: 137 }]);
 });
+
+test("a Run whose policy specifies one attempt does not start again after a neighbour exhausts the memory", async () => {
+  const world = await started();
+  await world.createRun("once", { retryPolicy: { maxAttempts: 1 } });
+  await endContainer(world, ["once"], "OOMKilled");
+  expect(await world.untilOver("once")).toMatchObject({ phase: "Failed", reason: "PodOutOfMemory", attempt: 1 });
+});
