@@ -1,5 +1,6 @@
 import { reservedDirectory } from "#api/paths.ts";
 import { dedicatedPaths } from "#api/pod-layout.ts";
+import { sha256 } from "#util/hash.ts";
 
 /** Computes the paths of Run files on the workspace volume. This module creates no files. */
 
@@ -24,6 +25,8 @@ export interface WorkspaceLayout {
   readonly path: string;
   /** HOME of every Run in it, so that steps of a job share caches and tool settings. */
   readonly home: string;
+  /** TMPDIR of the steps of a job. It can hold credentials, so it is outside the two directories that are saved. */
+  readonly tmp: string;
 }
 
 export interface RunLayout {
@@ -52,7 +55,7 @@ export interface RunLayout {
   readonly cache: string;
   /** KRUNTIME_IDENTITY_DIR. */
   readonly identity: string;
-  /** TMPDIR. */
+  /** TMPDIR, unless the Run shares the workspace's. */
   readonly tmp: string;
   /** HOME. */
   readonly home: string;
@@ -84,7 +87,14 @@ export function workspaceLayout(root: string, name: string): WorkspaceLayout {
     path: `${reserved}/path`,
     masks: `${reserved}/masks`,
     home: `${reserved}/home`,
+    // The name can be too long for the path of a Unix socket.
+    tmp: `${root}/${reservedDirectory}/tmp/${sha256(name).slice(0, 24)}`,
   };
+}
+
+/** The parents of the directories of workspaces. */
+export function workspaceParents(root: string): readonly string[] {
+  return [`${root}/persistent`, `${root}/${reservedDirectory}/persistent`, `${root}/${reservedDirectory}/tmp`];
 }
 
 /** Returns all paths for one attempt of a Run. */

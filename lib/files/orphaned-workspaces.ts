@@ -70,7 +70,9 @@ export async function removeOrphanedWorkspace(
   try {
     await files.makeDirectory(trash);
     if (!(await isOrphaned())) return false;
-    if ((await files.stat(layout.directory)) !== undefined) await discard(layout.directory);
+    for (const path of [layout.tmp, layout.directory]) {
+      if ((await files.stat(path)) !== undefined) await discard(path);
+    }
     for await (const name of await files.names(layout.reserved)) {
       const path = `${layout.reserved}/${name}`;
       if (path !== trash && !records.includes(path)) await discard(path);

@@ -92,6 +92,7 @@ export async function restoreWorkspace(
 
 /** Removes this workspace's directory and the agent's files next to it. It is not an error if they are already removed. */
 export async function removeWorkspace(files: Files, layout: WorkspaceLayout): Promise<void> {
+  await files.remove(layout.tmp);
   await files.remove(layout.directory);
   // Remove the marker last, so that the directory's owner is known until the end.
   await files.remove(layout.reserved);

@@ -119,7 +119,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
         // The same Run may be back, because it was retried, or handed back and reassigned.
         consider(run);
       }
-      syncWorkspace(runner.workspace);
+      endUse(runner.workspace);
       drained?.();
     },
   };
@@ -156,16 +156,22 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     if (old === undefined || run !== undefined) return;
     over.delete(old.metadata.uid);
     runners.get(old.metadata.uid)?.observe(undefined);
-    syncWorkspace(old.spec.workspace?.name);
+    endUse(old.spec.workspace?.name);
   });
   workspaceInformer.onChange((old, workspace) => {
-    if (old && workspace && !isOver(old) && isOver(workspace)) ender.enqueue(workspace.metadata.name);
+    if (workspace && isOver(workspace) && !(old && isOver(old))) ender.enqueue(workspace.metadata.name);
     syncWorkspace((workspace ?? old)?.metadata.name);
   });
 
   function isReferenced(name: string): boolean {
     for (const runner of runners.values()) if (runner.workspace === name && !runner.done) return true;
     return runInformer.byIndex("workspace", name).length > 0;
+  }
+
+  function endUse(name: string | undefined): void {
+    syncWorkspace(name);
+    const workspace = view.get(name ?? "");
+    if (workspace !== undefined && isOver(workspace)) ender.enqueue(workspace.metadata.name);
   }
 
   /**

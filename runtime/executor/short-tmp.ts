@@ -12,8 +12,9 @@ export interface Links {
   read(link: string): string;
 }
 
-/** TMPDIR ends with `/RUN_UID/ATTEMPT/tmp`, so Runs can share a link to the directory above that. */
-const linkTarget = (tmp: string): string => posix.join(tmp, "../../..");
+/** TMPDIR ends with `/RUN_UID/ATTEMPT/tmp` or a hash of the workspace's name, so Runs can share a link to the directory above that. */
+const ownSuffix = /(?<=\/runs)\/[^/]+\/\d+\/tmp$|(?<=\/\.kruntimes\/tmp)\/[0-9a-f]+$/;
+const linkTarget = (tmp: string): string => tmp.replace(ownSuffix, "");
 
 /** Returns a function that returns a short path for the same directory, or the original path if it cannot create a link. */
 export function tmpShortener(links: Links): (tmp: string) => string {
@@ -30,7 +31,7 @@ export function tmpShortener(links: Links): (tmp: string) => string {
     return created;
   }
   return (tmp) => {
-    if (Buffer.byteLength(tmp) <= maxBytes || !/\/runs\/[^/]+\/\d+\/tmp$/.test(tmp)) return tmp;
+    if (Buffer.byteLength(tmp) <= maxBytes || !ownSuffix.test(tmp)) return tmp;
     const target = linkTarget(tmp);
     try {
       return `${linkTo(target)}/${posix.relative(target, tmp)}`;

@@ -30,7 +30,7 @@ test("jobs continue with their files, paths and masks when their Pod is deleted,
   const jobs = (first: string, last: string) => ({
     build: { "runs-on": "bash", steps: [{ id: "prepare", run: first }, wait, { id: "check", run: last }] },
   });
-  await cluster.create(workflowRuns, workflowRun("native", jobs(prepare, check)));
+  await cluster.create(workflowRuns, workflowRun("native", jobs(prepare, `${check}; rmdir "$TMPDIR"`)));
   await cluster.create(workflowRuns, workflowRun("server", jobs("sleep 600 > /dev/null 2>&1 &", "true")));
   const file = `${cluster.directory}/github.yml`;
   await writeFile(file, JSON.stringify({ on: "push", jobs: jobs(prepare, `${check} $(cat "$TMPDIR/file")`) }));

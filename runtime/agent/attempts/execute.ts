@@ -35,6 +35,7 @@ export function executeRequest(
   const { identity } = run.spec;
   const backgroundOwner = sharesIn(run);
   const own = [layout.workingDirectory, layout.runDirectory, ...(layout.workspace ? [layout.workspace.reserved] : [])];
+  if (layout.workspace !== undefined && backgroundOwner !== undefined) own.push(layout.workspace.tmp);
   return {
     ...(backgroundOwner !== undefined && { backgroundOwner }),
     runUid: run.metadata.uid,

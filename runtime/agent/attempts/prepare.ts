@@ -124,6 +124,7 @@ async function prepareShared(
   }
   if (pendingRestore(workspace)) throw new WorkspaceLostError(`the files of workspace ${name} have not been restored`);
   await workspaces.prepare(workspace, (used) => prepareWorkspace(deps.files, layout, { uid, used }));
+  if (sharesIn(run) !== undefined) await deps.files.makeDirectory(layout.tmp);
 }
 
 async function findWorkspace(

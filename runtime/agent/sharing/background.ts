@@ -23,17 +23,22 @@ export async function endBackground({ executor }: AgentDeps, name: string): Prom
   if (backgroundOwners?.includes(name)) await executor.cancel({ runUid: name, attempt: 1 }, killGraceMs);
 }
 
-/** Creates a queue of workspace names, which stops the background processes of finished workspaces. */
+/** Creates a queue of workspace names, which stops the background processes of finished workspaces, and then removes their TMPDIR. */
 export function createBackgroundEnder(
   deps: AgentDeps,
-  workspaces: Pick<ReadonlyMap<string, PersistentWorkspace>, "get">,
+  workspaces: {
+    get(name: string): PersistentWorkspace | undefined;
+    removeTmp(workspace: PersistentWorkspace): Promise<void>;
+  },
 ): Controller {
   const { client, clock, random, logger, self } = deps;
   async function reconcile(name: string) {
     const workspace =
       workspaces.get(name) ??
       (await orNothing(client.of(persistentWorkspaces).get({ name, namespace: self.namespace })));
-    if (workspace === undefined || isOver(workspace)) await endBackground(deps, name);
+    if (workspace !== undefined && !isOver(workspace)) return done;
+    await endBackground(deps, name);
+    if (workspace !== undefined && !workspace.metadata.deletionTimestamp) await workspaces.removeTmp(workspace);
     return done;
   }
   return createController({ name: "background", workers: 4, clock, random, logger, reconcile });

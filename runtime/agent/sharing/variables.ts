@@ -36,7 +36,9 @@ export async function sharedVariables(
     canBeRetried ? resetForAttempt(files, path, metadata.uid) : ((await readShared(files, path)) ?? new Uint8Array());
   const [written, directories] = await Promise.all([read(workspace.env), read(workspace.path)]);
   const own = spec.mode?.task?.shared?.ownEnv ?? [];
-  const { TMPDIR, ...handed } = Object.fromEntries(variablesIn(written).filter(([name]) => !own.includes(name)));
+  const { TMPDIR = workspace.tmp, ...handed } = Object.fromEntries(
+    variablesIn(written).filter(([name]) => !own.includes(name)),
+  );
   const both = {
     ENV: workspace.env,
     PATH: workspace.path,
@@ -47,7 +49,7 @@ export async function sharedVariables(
     Object.fromEntries(Object.entries(both).map(([name, value]) => [prefix + name, value]));
   return {
     env: { CI: "true", GITHUB_OUTPUT: outputs, ...named("GITHUB_"), ...env, ...handed },
-    platformEnv: { ...named("KRUNTIME_"), ...(TMPDIR !== undefined && { TMPDIR }) },
+    platformEnv: { ...named("KRUNTIME_"), TMPDIR },
     pathPrefix: new TextDecoder().decode(directories).split(/\r?\n/).filter(Boolean).reverse().join(":"),
   };
 }

@@ -7,10 +7,11 @@ import { isTerminal } from "#api/runs.ts";
 import { holdsRuns } from "#api/workspace-save.ts";
 import { workspaceLayout } from "#files/layout.ts";
 import { writeBinding } from "#files/orphaned-workspaces.ts";
+import { isFilesError } from "#files/port.ts";
 import { removeWorkspace, type WorkspaceOwner } from "#files/workspaces.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isNotFound } from "#kube/transport.ts";
-import { endBackground } from "#runtime/agent/sharing/background.ts";
+import { endBackground, isOver } from "#runtime/agent/sharing/background.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { parseTime } from "#util/time.ts";
 import type { AgentDeps } from "../deps.ts";
@@ -80,12 +81,36 @@ export class Workspaces {
     prepare: (used: WorkspaceOwner["used"]) => Promise<unknown>,
   ): Promise<void> {
     const uid = workspace.metadata.uid;
+    await this.#withLock(uid, async () => {
+      await prepare((isThere) => this.#wasUsed(workspace, isThere));
+      if (!this.#used.has(uid)) await this.#recordBinding(workspace);
+      this.#used.add(uid);
+    });
+  }
+
+  /** Removes the shared TMPDIR of a workspace whose users have finished. Call this again when a Run of the workspace ends. */
+  async removeTmp({ metadata, status }: PersistentWorkspace): Promise<void> {
+    const { client, files, self } = this.#deps;
+    if (status?.boundPodUID !== self.podUid) return;
+    const { tmp } = workspaceLayout(files.root, metadata.name);
+    await this.#withLock(metadata.uid, async () => {
+      if (this.#view.isReferenced(metadata.name)) return;
+      try {
+        await files.removeDirectory(tmp);
+      } catch (error) {
+        if (!isFilesError(error)) throw error;
+        // The cache may not show yet that the workspace is in use again, and that these files are new.
+        const live = await orNothing(client.of(persistentWorkspaces).get(metadata));
+        if (live?.metadata.uid === metadata.uid && isOver(live)) await files.remove(tmp);
+      }
+    });
+  }
+
+  async #withLock(uid: string, work: () => Promise<void>): Promise<void> {
     const before = this.#preparing.get(uid) ?? Promise.resolve();
     const turn = before
-      .catch(() => {}) // its own Run has been told
-      .then(() => prepare((isThere) => this.#wasUsed(workspace, isThere)))
-      .then(() => (this.#used.has(uid) ? undefined : this.#recordBinding(workspace)))
-      .then(() => this.#used.add(uid));
+      .catch(() => {}) // its caller handles the error
+      .then(work);
     this.#preparing.set(uid, turn);
     try {
       await turn;

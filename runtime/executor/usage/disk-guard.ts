@@ -3,8 +3,7 @@
  * measured separately, so a directory with a million files does not delay the others.
  */
 import type { StorageBudget } from "#api/limits.ts";
-import { reservedDirectory } from "#api/paths.ts";
-import { runParents } from "#files/layout.ts";
+import { runParents, workspaceParents } from "#files/layout.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { Breach } from "#runtime/executor-client.ts";
 import type { Account } from "./account.ts";
@@ -54,7 +53,7 @@ export class DiskGuard {
     this.#deps = deps;
     this.#storages = budgets.map((budget) => new SharedStorage(budget));
     this.#mounts = new Set(budgets.flatMap(({ bytes, paths }) => (bytes === undefined ? [] : paths)));
-    const parents = [...runParents(root), `${root}/persistent`, `${root}/${reservedDirectory}/persistent`];
+    const parents = [...runParents(root), ...workspaceParents(root)];
     this.#parents = this.#mounts.has(root) ? parents : [];
   }
 
