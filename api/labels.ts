@@ -94,6 +94,12 @@ export const annotations = {
   cordonedAt: "kruntimes.io/cordoned-at",
   /** On a PersistentWorkspace, the result of the agent's latest save or restore, as JSON. */
   transferReport: "kruntimes.io/transfer-report",
+  /** On a PersistentWorkspace with a TTL, how full its Pod's disk must be before it is deleted early: `HalfFull` or `NearlyFull`. */
+  evictWhen: "kruntimes.io/evict-when",
+  /** On the Lease of a Runtime Pod, whether its disk is nearly full and which workspaces to delete, as JSON. */
+  diskReport: "kruntimes.io/disk-report",
+  /** Set to `true` on a Runtime Pod whose disk is nearly full. */
+  diskPressure: "kruntimes.io/disk-pressure",
   /** On the ReplicaSet of an isolated Pod, the UID of the only workspace that can use the Pod. */
   reservedFor: "kruntimes.io/reserved-for",
   /** On the Lease of a Runtime Pod, the address and certificate of its agent, as JSON. */

@@ -24,3 +24,6 @@ export interface StorageBudget {
   /** The size above which the kubelet evicts the Pod. If absent, the limit is the size of the file system. */
   readonly bytes?: number;
 }
+
+/** The last tenth of a storage, and at most 2 GiB, is its reserve. A Pod that uses the reserve accepts no new work. */
+export const reserveOf = (capacityBytes: number): number => Math.min(capacityBytes / 10, 2 * 2 ** 30);

@@ -202,6 +202,10 @@ const workspace = {
   ActiveRuns: ["Unfinished Runs refer to the workspace.", "No action is needed."],
   Unused: ["No unfinished Run refers to the workspace.", "No action is needed."],
   TTLExpired: ["The workspace was unused for its TTL and is being deleted.", "Create a new workspace."],
+  WorkspaceEvicted: [
+    "The workspace of a finished job is being deleted before its TTL, because other work needs the disk space, or autoscaling is removing its Pod.",
+    "To keep files, store them as artifacts. To keep workspaces longer, increase the Runtime's workspace volume or autoscaling.idleTimeout.",
+  ],
   DeletionRequested: ["The workspace is being deleted.", "Create a new workspace."],
 } as const;
 

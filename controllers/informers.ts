@@ -23,7 +23,7 @@ import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import type { Archive } from "#archive/port.ts";
-import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
+import { leases, type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
 import type { Clock, Logger, Random, Recorder } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
@@ -164,6 +164,8 @@ export function createInformers(deps: ControllerDeps) {
     }),
     actions: createInformer(client, actions, deps),
     sessionSnapshots: createInformer(client, sessionSnapshots, deps),
+    /** Agents cannot write to Pods or Runtimes, so each agent reports in a Lease that has the name of its Pod. */
+    leases: createInformer(client, leases, { ...deps, labelSelector: labels.runtime }),
     pods: createInformer<Pod, "runtime" | "namespace" | "owner">(client, pods, {
       ...ofPools,
       transform: withoutContainers,

@@ -21,6 +21,10 @@ export const isDeleting = (pod: Pod): boolean => pod.metadata.deletionTimestamp 
 /** Whether the Pod has stopped accepting work because it is going to be replaced. */
 export const isDraining = (pod: Pod): boolean => pod.metadata.annotations?.[annotations.draining] !== undefined;
 
+/** Whether the Pod's disk is too full for new work. */
+export const hasDiskPressure = (pod: Pod): boolean =>
+  pod.metadata.annotations?.[annotations.diskPressure] !== undefined;
+
 /** Returns when the Pod's node was cordoned (RFC 3339), or undefined if the Pod is not marked as cordoned. */
 export function cordonTimeOf({ metadata: { annotations: marks = {} } }: Pod): string | undefined {
   return marks[annotations.cordoned] === undefined ? marks[annotations.cordonedAt] : marks[annotations.draining];

@@ -183,7 +183,7 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
   const controllers = createControllers(
     { ...deps, client: createClient(memoryTransport(ofController, clock)), recorder, archive },
     {
-      pool: { ...options.pool, image: platformImage, clusterUid: system.metadata.uid },
+      pool: { ...options.pool, image: platformImage, clusterUid: system.metadata.uid, keepsPodsForFailedJobs: true },
       workflow: { workspaceTtlSeconds: options.jobWorkspaceTtlSeconds ?? defaultJobWorkspaceTtlSeconds },
       actions: { ttlSeconds: actionTtlSeconds },
       archive: options.archive,

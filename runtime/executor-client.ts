@@ -192,6 +192,8 @@ export interface ExecutorHealth {
   readonly breaches?: readonly (ExecutionId & { readonly breach: Breach })[];
   /** Describes the storage that is nearly full. Empty or absent if there is enough space. */
   readonly diskPressure?: string;
+  /** The storage that the Pod's Runs share. */
+  readonly storages?: readonly StorageUsage[];
   /** Present if the Runtime has turned confinement on. */
   readonly confinement?: ConfinementReport | undefined;
 }
@@ -366,5 +368,16 @@ export class ExecutorUnavailableError extends Error {
 
 export interface HealthOptions {
   /** Omits the `backgroundOwners` that have no running process now. This costs a scan of all processes. */
-  readonly liveOwnersOnly: boolean;
+  readonly liveOwnersOnly?: boolean;
+  /** Reports that unused workspaces are being deleted, so a Run that fills the disk should wait instead of failing. */
+  readonly freeingSpace?: boolean;
+}
+
+export interface StorageUsage {
+  readonly usedBytes: number;
+  readonly capacityBytes: number;
+  /** Whether the files of workspaces count against this storage. */
+  readonly holdsWorkspaces: boolean;
+  /** `usedBytes` can include the files that were deleted within this time. */
+  readonly ageMs: number;
 }

@@ -42,7 +42,7 @@ export async function execInJob(
   if (found === undefined || why !== undefined)
     throw unavailable(
       why,
-      "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod. To keep files longer, store them as artifacts.",
+      "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod. They are deleted earlier if other work needs the disk space. To keep files longer, store them as artifacts.",
     );
   const spec = {
     runtime: found.spec.runtime,

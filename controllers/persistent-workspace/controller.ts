@@ -32,6 +32,7 @@ import {
   persistentWorkspaceStatus,
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace/machine.ts";
+import { evictionRequestFor, watchEvictionRequests } from "./eviction.ts";
 import { isOfRunningJob, isPending } from "./jobs.ts";
 import { endOfUse, LastUse } from "./last-use.ts";
 import { lossOfPod, type Seen, workspaceObservers } from "./observe.ts";
@@ -119,6 +120,7 @@ export function createPersistentWorkspace(
     for (const workspace of informers.workspaces.byIndex("runtime", keyOf(runtime)))
       controller.enqueue(keyOf(workspace));
   });
+  watchEvictionRequests(informers, (key) => controller.enqueue(key));
 
   function wakeClaimant(set: ReplicaSet | undefined): void {
     const uid = reservationOf(set);
@@ -181,6 +183,7 @@ export function createPersistentWorkspace(
       podNamed: (name) => informers.pods.get(`${namespace}/${name}`),
       activeRuns,
       saving: gatherSaving(workspace, informers.runtimes.get(runtime)),
+      evictionRequest: evictionRequestFor(workspace, informers),
       lastCompletion: lastUse.of(key, status),
       usageDue: activeRuns > 0 ? pace.due(uid, clock.now()) : 0,
       ...(isDedicated(workspace) && gatherDedicated(workspace, informers.runtimes.get(runtime))),

@@ -3,6 +3,7 @@ import { workspaceFinalizer } from "#api/labels.ts";
 import { workspacePath } from "#api/names.ts";
 import { dedicatedPaths } from "#api/pod-layout.ts";
 import { awaitsFirstRun } from "#api/workspace-binding.ts";
+import { evictionThresholdOf } from "#api/workspace-eviction.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { describeEnd, hasEnded, isDeleting, isEvicted, isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
@@ -23,6 +24,8 @@ export interface Seen extends SaveState, BindingState {
   readonly lastCompletion: number | undefined;
   /** When the number of active Runs may be written again, milliseconds since the epoch. */
   readonly usageDue: number;
+  /** Why the bound Pod should no longer hold the workspace. */
+  readonly evictionRequest?: string | undefined;
 }
 
 /** How long a workspace must be unused before that is recorded, so that a sequence of Runs causes only one write. */
@@ -73,6 +76,10 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
     const lastUse = Math.max(lastCompletion, parseTime(lastUsedTime) ?? 0, parseTime(start) ?? 0);
     return { ttlSeconds, cleanupPolicy, activeRuns, hasElapsed: hasPassed(lastUse + ttlSeconds * 1000), now };
   },
+  EVICTION_REQUESTED: ({ workspace, evictionRequest: message, activeRuns, now }) =>
+    message === undefined
+      ? undefined
+      : { isEvictable: evictionThresholdOf(workspace) !== undefined, activeRuns, message, now },
   USE: ({ activeRuns, usageDue, now, hasPassed }, { boundPod }) =>
     boundPod !== undefined && activeRuns > 0 && hasPassed(usageDue) ? { activeRuns, now } : undefined,
   UNUSED: (seen, status) => {

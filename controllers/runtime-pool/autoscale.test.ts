@@ -24,16 +24,24 @@ function withAffinity(kind: "runAffinity" | "runAntiAffinity", own: string, sele
 interface PodOptions {
   readonly runs?: number;
   readonly ready?: boolean;
-  readonly workspace?: "live" | "finished";
+  readonly isDiskFull?: boolean;
+  readonly workspace?: "live" | "finished" | "failed";
   /** How long ago the Pod was marked for removal, in milliseconds. */
   readonly markedFor?: number;
 }
 
-function pod(name: string, { runs = 0, ready = true, workspace, markedFor }: PodOptions = {}): ScaledPod {
+function pod(name: string, { runs = 0, ready = true, workspace, markedFor, isDiskFull }: PodOptions = {}): ScaledPod {
   const marks = { [annotations.draining]: timestamp(now - (markedFor ?? 0)), [annotations.deletionCost]: leavingCost };
   return {
     pod: {
-      metadata: { name, uid: name, annotations: markedFor === undefined ? {} : marks },
+      metadata: {
+        name,
+        uid: name,
+        annotations: {
+          ...(markedFor !== undefined && marks),
+          ...(isDiskFull && { [annotations.diskPressure]: "true" }),
+        },
+      },
       spec: { containers: [] },
       status: { phase: "Running", conditions: [{ type: "Ready", status: ready ? "True" : "False" }] },
     },
@@ -41,7 +49,9 @@ function pod(name: string, { runs = 0, ready = true, workspace, markedFor }: Pod
     runs: times(runs),
     holdsWorkspace: workspace === "live",
     hasLiveWorkspace: workspace === "live",
-    hasAnyWorkspace: workspace !== undefined,
+    hasProtectedWorkspace: workspace === "live",
+    hasBoundWorkspace: workspace !== undefined,
+    hasFailedJob: workspace === "failed",
   };
 }
 
@@ -102,8 +112,24 @@ const cases: Record<string, [Partial<SeenScaled>, ...string[]]> = {
     { policy: { ...policy, minReplicas: 1 }, current: pool([pod("a"), pod("b")]), idleSince: timedOut },
     "retire b",
   ],
-  "no Pod with a workspace is marked": [
+  "the minimum keeps the Pod that has the files of a failed job": [
+    {
+      policy: { ...policy, minReplicas: 1 },
+      current: pool([pod("a"), pod("b", { workspace: "failed" })]),
+      idleSince: timedOut,
+    },
+    "retire a",
+  ],
+  "a marked Pod stays until its workspaces are evicted": [
+    { current: pool([pod("a", { workspace: "finished", markedFor: settleMs })]) },
+  ],
+  "a busy Pod with a full disk has no slot for a waiting Run": [
+    { current: pool([pod("a", { runs: 1, isDiskFull: true })]), waiting: times(1) },
+    "grow 2",
+  ],
+  "a live workspace keeps its Pod, but the workspace of a finished job does not": [
     { current: pool([pod("a", { workspace: "live" }), pod("b", { workspace: "finished" })]), idleSince: timedOut },
+    "retire b",
   ],
   "a marked Pod is removed when the mark has settled": [{ current: pool([settled]) }, "shrink 0 a"],
   "a mark settles from when it was observed, because its write may have been slow": [

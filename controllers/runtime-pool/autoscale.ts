@@ -3,7 +3,7 @@
 import type { Amounts } from "#api/quantity.ts";
 import { settleMs } from "#api/retirement.ts";
 import type { Autoscaling } from "#api/runtimes.ts";
-import { isReady } from "#controllers/pods.ts";
+import { hasDiskPressure, isReady } from "#controllers/pods.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { concat, pack, plainRequest, type Request } from "./demand.ts";
@@ -25,8 +25,12 @@ export interface ScaledPod extends PoolPod {
   readonly booked?: readonly Request[];
   /** Whether the Pod holds a workspace that is in use or may be used again. Only a finished job's workspace is never used again. */
   readonly hasLiveWorkspace: boolean;
-  /** Whether the Pod holds any workspace, including one that is about to be deleted. */
-  readonly hasAnyWorkspace: boolean;
+  /** Whether the Pod holds a workspace that cannot be evicted, even if that workspace is about to be deleted. */
+  readonly hasProtectedWorkspace: boolean;
+  /** Whether the Pod holds the only copy of a workspace that still accepts Runs. */
+  readonly hasBoundWorkspace: boolean;
+  /** Whether the Pod holds the files of a failed job. */
+  readonly hasFailedJob: boolean;
 }
 
 /** When each Pod was last needed, by UID, in milliseconds since the epoch. It has entries only for Pods that are not needed now. */
@@ -62,19 +66,23 @@ export interface ScalePlan extends Plan {
 const isBusy = (one: ScaledPod) => one.runs.length > 0 || one.hasLiveWorkspace;
 const isDraining = (one: ScaledPod) => drainingSince(one) !== undefined;
 
-/** The order in which the scheduler fills Pods. Draining Pods come last, so they are reused only instead of a new Pod. */
+/**
+ * The order in which the scheduler fills Pods. Draining Pods come last, so they are reused only instead of a new Pod. If only some
+ * idle Pods stay, they are the Pods with the files of failed jobs.
+ */
 const fullestFirst = (a: ScaledPod, b: ScaledPod) =>
   Number(isDraining(a)) - Number(isDraining(b)) ||
   b.runs.length - a.runs.length ||
   Number(isBusy(b)) - Number(isBusy(a)) ||
   Number(isReady(b.pod)) - Number(isReady(a.pod)) ||
+  (isBusy(a) ? 0 : Number(b.hasFailedJob) - Number(a.hasFailedJob)) ||
   (a.pod.metadata.name < b.pod.metadata.name ? -1 : 1);
 
 /**
  * Determines the changes that the current ReplicaSet needs.
  *
  * - A1: Add all Pods that the waiting Runs and jobs, the spare slots and the minimum need, in one step.
- * - A2: Mark a Pod for removal when it has not been needed for the idle timeout and holds no workspace.
+ * - A2: Mark a Pod for removal when it has not been needed for the idle timeout and holds only workspaces of finished jobs.
  * - A3: If a marked Pod is needed again or received work, remove the mark.
  * - A4: Remove the marked Pods when the marks have settled (see `api/retirement.ts`).
  * - A5: If there are more Pods than the maximum, drain the emptiest Pods. They keep their work for as long as it takes.
@@ -110,7 +118,7 @@ export function autoscale(seen: SeenScaled, { now, hasPassed }: ReconcileTime): 
     const { pod } = one;
     const isExcess = index >= kept.length;
     const isUnwanted = isExcess || (!needed.has(one) && (isLeaving(one) || hasTimedOut(pod.metadata.uid)));
-    if (isUnwanted && one.runs.length === 0 && !one.hasAnyWorkspace) {
+    if (isUnwanted && one.runs.length === 0 && !one.hasProtectedWorkspace) {
       leaving.add(one);
       if (!isLeaving(one) || !isDraining(one)) changes.push({ kind: "retire", pod });
       else settledAt = Math.max(settledAt, firstSeen(markKey(one)) + settleMs);
@@ -140,7 +148,12 @@ function demandOf(seen: SeenScaled, pods: readonly ScaledPod[]): { needed: Set<S
   const { minReplicas, maxReplicas, spareSlots } = seen.policy;
   const spare = Array<Request>(spareSlots).fill(plainRequest({ runs: 1 }));
   const counts = pack(
-    pods.map(({ runs, booked = [] }) => [...runs, ...booked]),
+    // The free slots of a Pod with a full disk are unusable. If that Pod is idle, it recovers or is replaced.
+    pods.map((one) => [
+      ...one.runs,
+      ...(one.booked ?? []),
+      ...(hasDiskPressure(one.pod) && isBusy(one) ? [plainRequest(seen.capacity)] : []),
+    ]),
     concat(seen.waiting, spare),
     seen.capacity,
     maxReplicas,
@@ -163,6 +176,10 @@ function canShrink({ current, isBinding }: SeenScaled, living: readonly ScaledPo
   if (isBinding && living.some(({ pod }) => isReady(pod))) return false;
   // The ReplicaSet has Pods that the cache does not show yet.
   if ((current?.set.status?.replicas ?? 0) > living.length) return false;
+  // The workspaces of finished jobs are evicted first, because a Retry could take one back at any time.
+  if (living.some((one) => isLeaving(one) && one.hasBoundWorkspace)) return false;
   // A ReplicaSet deletes Pods that are not ready first, whatever their deletion cost.
-  return living.every((one) => isReady(one.pod) || (one.runs.length === 0 && !one.hasAnyWorkspace));
+  return living.every(
+    (one) => isReady(one.pod) || (one.runs.length === 0 && !one.hasProtectedWorkspace && !one.hasBoundWorkspace),
+  );
 }

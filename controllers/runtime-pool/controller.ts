@@ -9,10 +9,11 @@ import { runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { autoscalingOf, capacityOf, drainTimeoutOf, isolatedPodsOf, replicasOf, waitTimeoutOf } from "#api/runtimes.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
+import { confinementReportOf } from "#controllers/agent-reports.ts";
 import { awaitsPod, awaitsSlot, type ControllerDeps, type Informers } from "#controllers/informers.ts";
 import { isPending } from "#controllers/persistent-workspace/jobs.ts";
 import { isIsolated, reservationOf } from "#controllers/pods.ts";
-import { apiVersionOf, type Pod, type PodTemplateSpec, type ReplicaSet } from "#kube/builtin.ts";
+import { apiVersionOf, type Lease, type Pod, type PodTemplateSpec, type ReplicaSet } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { keysOf } from "#kube/informer.ts";
 import { after, byDeadline, done, type Outcome } from "#kube/outcome.ts";
@@ -22,8 +23,8 @@ import { jsonEqual } from "#util/json.ts";
 import { autoscale, type SeenScaled } from "./autoscale.ts";
 import { claimsOf } from "./claims.ts";
 import { observeConfinement, withConfinement } from "./confinement.ts";
-import { confinementReportOf, watchConfinement } from "./confinement-watch.ts";
 import { observeCordons, type PlacedSet, placementOf, splitCordoned, withCordoned } from "./cordon.ts";
+import { markDiskPressure } from "./disk-pressure.ts";
 import { poolEffects } from "./effects.ts";
 import { eventsOf, scalingEventsOf } from "./events.ts";
 import { observeEviction } from "./eviction.ts";
@@ -73,7 +74,7 @@ export function createRuntimePool(
   /** The keys of isolated Pods on which a running Run was observed. */
   const usedPods = new Set<string>();
   const runtimeClient = client.of(runtimes);
-  const usage = poolUsage(informers);
+  const usage = poolUsage(informers, settings);
   const countWritten = new Map<string, number>();
   const refills = new Map<string, number | undefined>();
   /** The idle times of each Runtime's Pods, for autoscaling and for eviction. */
@@ -87,7 +88,8 @@ export function createRuntimePool(
   const wake = (key: string) => controller.enqueue(key);
   const identities = settings.cluster && createIdentityKeeper(deps, settings.cluster, wake);
   const nodes = settings.cluster && watchNodes(deps, informers, wake);
-  const reports = watchConfinement(deps, wake);
+  const leaseOf = (pod: Pod) => informers.leases.get(keyOf(pod));
+  informers.leases.onChange((old, next) => wakeByLabel(next ?? old));
   informers.runtimes.onChange((old, next) => {
     const object = next ?? old;
     const isStatusUpdate = old !== undefined && old.metadata.generation === next?.metadata.generation;
@@ -141,7 +143,7 @@ export function createRuntimePool(
     controller.enqueue(key, { afterMs: isAtZero ? firstPodDelayMs : Math.max(usageDelayMs, delayOf(runtime)) });
   }
 
-  function wakeByLabel(object: Pod | ReplicaSet | undefined): void {
+  function wakeByLabel(object: Pod | ReplicaSet | Lease | undefined): void {
     const name = object?.metadata.labels?.[labels.runtime];
     if (name === undefined) return;
     const key = `${object?.metadata.namespace}/${name}`;
@@ -150,7 +152,6 @@ export function createRuntimePool(
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     await nodes?.whenSynced(signal);
-    if (informers.runtimes.get(key)?.spec.confinement !== undefined) await reports.whenSynced(signal);
     const runtime = informers.runtimes.get(key);
     if (runtime === undefined || runtime.metadata.deletionTimestamp !== undefined) {
       for (const memory of [countWritten, refills, unneededSince, worklessSince]) memory.delete(key);
@@ -221,7 +222,9 @@ export function createRuntimePool(
     );
     const cordoned = split ? [{ set: split.actual.set, pods: split.cordoned }] : [];
     const sharedPods = [split?.actual, ...seen.old].flatMap((set) => set?.pods ?? []).map(({ pod }) => pod);
-    const confinement = observeConfinement(runtime, sharedPods, (pod) => confinementReportOf(reports, pod));
+    const confinement = observeConfinement(runtime, sharedPods, (pod) =>
+      confinementReportOf(leaseOf(pod), pod.metadata.uid),
+    );
     const status = {
       ...statusOf(
         runtime,
@@ -326,7 +329,10 @@ export function createRuntimePool(
     const idleSince = worklessSince.get(key) ?? new Map();
     const plan = observeEviction({ pods, userAnnotations, drainTimeoutMs, idleSince }, time);
     worklessSince.set(key, new Map(plan.idleSince));
-    return { ...plan, changes: [...observeCordons(pods, time.now).changes, ...plan.changes] };
+    return {
+      ...plan,
+      changes: [...observeCordons(pods, time.now).changes, ...markDiskPressure(pods, leaseOf), ...plan.changes],
+    };
   }
 
   /** Writes the status if it changed. Returns when to retry a count update that was deferred. */
@@ -354,7 +360,7 @@ export function createRuntimePool(
   return {
     ...controller,
     start(signal) {
-      for (const one of [identities, nodes, reports]) one?.start(signal ?? new AbortController().signal);
+      for (const one of [identities, nodes]) one?.start(signal ?? new AbortController().signal);
       controller.start(signal);
     },
   };

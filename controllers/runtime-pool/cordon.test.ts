@@ -45,7 +45,9 @@ function pod(name: string, options: PodOptions = {}): PlacedPod {
     runs: [],
     holdsWorkspace: workspace === "job",
     hasLiveWorkspace: workspace !== undefined,
-    hasAnyWorkspace: workspace !== undefined,
+    hasProtectedWorkspace: workspace !== undefined,
+    hasBoundWorkspace: workspace !== undefined,
+    hasFailedJob: false,
   };
 }
 

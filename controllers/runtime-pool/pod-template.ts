@@ -34,6 +34,8 @@ export interface PoolSettings {
   readonly sweepIntervalMs?: number;
   /** Whether agents must keep the logs and artifacts of archived runs. */
   readonly hasArchive?: boolean;
+  /** Whether autoscaling keeps a Pod for the files of a failed job. An idle Pod of a local cluster costs little. */
+  readonly keepsPodsForFailedJobs?: boolean;
   /** Absent for a local cluster. */
   readonly cluster?: ClusterSettings;
 }

@@ -5,6 +5,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
 import { capacityOf } from "#api/runtimes.ts";
+import { evictionThresholdOf } from "#api/workspace-eviction.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { isOfFinishedJob, isOfRunningJob } from "#controllers/persistent-workspace/jobs.ts";
@@ -15,6 +16,7 @@ import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import type { ScaledPod, SeenScaled } from "./autoscale.ts";
 import { Backlogs } from "./backlog.ts";
 import { concat, fitsInto, type Request } from "./demand.ts";
+import type { PoolSettings } from "./pod-template.ts";
 import { workspaceDemandOf } from "./workspace-demand.ts";
 
 /** The work that is waiting for a Runtime. */
@@ -31,7 +33,7 @@ const isUnassigned = ({ status }: Run) => status?.assignedPodUID === undefined;
 const isTask = ({ spec, status }: Run) =>
   spec.mode?.session === undefined && (status?.phase === "Scheduled" || status?.phase === "Running");
 
-export function poolUsage(informers: Informers) {
+export function poolUsage(informers: Informers, { keepsPodsForFailedJobs }: PoolSettings) {
   const backlogs = new Backlogs();
   /** The number of Pending Runs of each Runtime that has any. */
   const pendingRuns = new Map<string, number>();
@@ -63,6 +65,10 @@ export function poolUsage(informers: Informers) {
   const isBound = ({ status }: PersistentWorkspace) => status?.phase === "Bound";
   const isUsed = (workspace: PersistentWorkspace) => informers.runs.byIndex("workspace", keyOf(workspace)).length > 0;
   const isLive = (one: PersistentWorkspace) => isBound(one) && (!isOfFinishedJob(one) || isUsed(one));
+  const isOfFailedJob = (one: PersistentWorkspace) => isBound(one) && evictionThresholdOf(one) === "NearlyFull";
+  const isEvictable = (one: PersistentWorkspace) =>
+    evictionThresholdOf(one) !== undefined && !isUsed(one) && !(keepsPodsForFailedJobs && isOfFailedJob(one));
+  const hasFiles = (one: PersistentWorkspace) => one.status?.phase !== "Lost" && !isSaved(one);
   const needsSave = (one: PersistentWorkspace) =>
     !isDedicated(one) &&
     informers.runtimes.get(`${one.metadata.namespace}/${one.spec.runtime}`)?.spec.saveWorkspaces === true;
@@ -99,8 +105,14 @@ export function poolUsage(informers: Informers) {
         // A node can be uncordoned without a drain, so only an eviction takes its saved workspaces.
         return holds((one) => isLive(one) && (!isSaved(one) || cordonTimeOf(pod) !== undefined));
       },
-      get hasAnyWorkspace() {
-        return holds((one) => one.status?.phase !== "Lost" && !isSaved(one));
+      get hasProtectedWorkspace() {
+        return holds((one) => hasFiles(one) && !isEvictable(one));
+      },
+      get hasBoundWorkspace() {
+        return holds((one) => hasFiles(one) && isBound(one));
+      },
+      get hasFailedJob() {
+        return holds(isOfFailedJob);
       },
     };
   }

@@ -2,6 +2,7 @@ import { agentVersion } from "./filters/agent-version.ts";
 import { artifactStore } from "./filters/artifact-store.ts";
 import { capacity } from "./filters/capacity.ts";
 import { confinement } from "./filters/confinement.ts";
+import { diskPressure } from "./filters/disk-pressure.ts";
 import { isolation } from "./filters/isolation.ts";
 import { podAvailable } from "./filters/pod-available.ts";
 import { references } from "./filters/references.ts";
@@ -30,6 +31,7 @@ export const defaultPlugins: Plugins = {
     references,
     upToDate,
     runAffinity,
+    diskPressure,
     capacity,
   ],
   scores: [responsive, unbooked, preferredAffinity, leastLoaded, mostLoaded],

@@ -6,7 +6,15 @@ import { type Amounts, amountsOf } from "#api/quantity.ts";
 import { referenceKey } from "#api/references.ts";
 import { capacityOf } from "#api/runtimes.ts";
 import { describeStore } from "#api/store-location.ts";
-import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf } from "#controllers/pods.ts";
+import {
+  hasDiskPressure,
+  hasEnded,
+  isDeleting,
+  isDraining,
+  isIsolated,
+  isReady,
+  reservationOf,
+} from "#controllers/pods.ts";
 import type { Pod, PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
 import { storeOfPod } from "#stores/descriptors.ts";
 import { parseJson } from "#util/json.ts";
@@ -40,6 +48,8 @@ export interface PodView extends PodFeatures {
   readonly isolated?: true;
   /** The isolated Pod is reserved for a workspace. */
   readonly reserved?: true;
+  /** The Pod's disk is nearly full. */
+  readonly diskPressure?: true;
 }
 
 export const podKey = (namespace: string | undefined, uid: string): string => `${namespace ?? ""}/${uid}`;
@@ -85,6 +95,7 @@ export function viewPod(
     capacity: capacityOfPod(pod),
     ...(isIsolated(pod) && { isolated: true }),
     ...(isIsolated(pod) && reservationOf(setOf(pod, replicaSet)) !== undefined && { reserved: true }),
+    ...(hasDiskPressure(pod) && { diskPressure: true }),
     ...featuresOfPod(pod),
   };
 }

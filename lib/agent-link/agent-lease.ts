@@ -63,7 +63,7 @@ export const keepEndpointPublished = (
 export const publishEndpoint = (client: Client, pod: AgentPod, value: RunEndpoint): Promise<void> =>
   publish(client, pod, { annotation: annotations.endpoint, value });
 
-async function publish(client: Client, { namespace, name, uid }: AgentPod, entry: LeaseEntry): Promise<void> {
+export async function publish(client: Client, { namespace, name, uid }: AgentPod, entry: LeaseEntry): Promise<void> {
   const api = client.of(leases);
   const known = await orNothing(api.get({ namespace, name }));
   const published = JSON.stringify(entry.value);

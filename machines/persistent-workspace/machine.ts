@@ -22,6 +22,8 @@ export type PersistentWorkspaceEvent =
   | { type: "DELETED"; now: number }
   /** The workspace has a TTL, and its deletion has not been requested. */
   | ({ type: "TTL_SEEN"; now: number } & updates.Retention)
+  /** The agent needs the workspace's disk space, or autoscaling is removing its Pod. */
+  | { type: "EVICTION_REQUESTED"; isEvictable: boolean; activeRuns: number; message: string; now: number }
   /** One or more unfinished Runs refer to the workspace. */
   | { type: "USE"; activeRuns: number; now: number }
   /** No active Run remains. `lastUsedTime` is the latest completionTime of the finished Runs (RFC 3339). */
@@ -73,6 +75,9 @@ export const persistentWorkspaceMachine = setup({
     /** No Run has used the workspace for its TTL, and its cleanup policy is not Retain. */
     unusedForTTL: (_, { hasElapsed, activeRuns, cleanupPolicy }: updates.Retention) =>
       hasElapsed && activeRuns === 0 && cleanupPolicy !== "Retain",
+    /** The workspace has a TTL and an eviction threshold, as after the end of a job, and no Run uses it. Its cleanup policy is not Retain. */
+    canEvict: (_, { isEvictable, activeRuns }: { isEvictable: boolean; activeRuns: number }) =>
+      isEvictable && activeRuns === 0,
     /** The workspace has never had a Pod, so it has no files. */
     neverBound: ({ context }) => context.status.boundPodUID === undefined,
   },
@@ -188,6 +193,13 @@ export const persistentWorkspaceMachine = setup({
           description:
             "The workspace has been unused for its TTL. The controller stops new Runs from using the workspace, and then deletes it.",
           meta: { writer: "controller", reason: "TTLExpired" },
+        },
+        EVICTION_REQUESTED: {
+          guard: { type: "canEvict", params: ({ event }) => event },
+          target: "Released",
+          actions: [write(updates.release, { reason: "WorkspaceEvicted" }), "requestDeletion"],
+          description: "The files of a finished job are deleted before their TTL, to free disk space or an idle Pod.",
+          meta: { writer: "controller", reason: "WorkspaceEvicted" },
         },
         SAVE_UNNEEDED: {
           guard: { type: "canDiscardSave", params: ({ event }) => event },

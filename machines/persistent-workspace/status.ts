@@ -20,7 +20,7 @@ export type LoseReason = Extract<
   Reason,
   "BoundPodDeleted" | "BoundPodReplaced" | "BoundPodDeleting" | "BoundPodFailed"
 >;
-type ReleaseReason = Extract<Reason, "TTLExpired" | "DeletionRequested">;
+type ReleaseReason = Extract<Reason, "TTLExpired" | "WorkspaceEvicted" | "DeletionRequested">;
 export type UnreadyReason = Extract<Reason, "PodNotReady" | "ServiceCrashing">;
 export type Readiness =
   | { readonly ready: true }

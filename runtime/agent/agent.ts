@@ -21,6 +21,7 @@ import { type RunModeDeps, runModes } from "./run-modes.ts";
 import { Semaphore } from "./semaphore.ts";
 import type { Service } from "./services/service.ts";
 import { isAwaited } from "./storage/awaited-workspaces.ts";
+import { DiskReporter } from "./storage/disk-reporter.ts";
 import { removeStrayFiles } from "./storage/stray-files.ts";
 import { runSweeper } from "./storage/sweeper.ts";
 import { WorkspaceTransfers } from "./storage/transfers.ts";
@@ -99,6 +100,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     isReferenced,
   };
   const workspaces = new Workspaces(deps, view);
+  const diskReporter = new DiskReporter(deps, view);
   const context: RunnerContext = {
     deps,
     pools: { clone: new Semaphore(clones), transfer: new Semaphore(transfers) },
@@ -160,6 +162,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   });
   workspaceInformer.onChange((old, workspace) => {
     if (workspace && isOver(workspace) && !(old && isOver(old))) ender.enqueue(workspace.metadata.name);
+    if (old && old.metadata.uid !== workspace?.metadata.uid) diskReporter.noteRemoved(old);
     syncWorkspace((workspace ?? old)?.metadata.name);
   });
 
@@ -364,7 +367,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     while (!life.signal.aborted) {
       let healthy = false;
       try {
-        const health = await executor.health(life.signal);
+        const health = await executor.health(life.signal, { freeingSpace: diskReporter.isFreeingSpace });
+        void diskReporter.update(health);
         if (health.diskPressure && !pressure) logger.warn("not accepting new work", { problem: health.diskPressure });
         pressure = health.diskPressure;
         healthy = health.healthy && (!pressure || [...workspaceInformer.values()].some(isAwaited));

@@ -47,6 +47,8 @@ export interface AgentDeps extends KubeDeps {
   readonly executor: ExecutorClient;
   readonly files: Files;
   readonly trees: Trees;
+  /** Returns the bytes that a directory occupies. Absent if the files are not on a disk. */
+  readonly diskUsage?: (path: string) => Promise<number>;
   /** Returns another view of the volume, for a Run that reaches it by a different path. */
   readonly volumeOf?: (run: Run) => Pick<AgentDeps, "files" | "trees" | "git"> | undefined;
   /** Absent when the Runtime has no artifactStore. */

@@ -38,13 +38,15 @@ export function parseFlags(args: readonly string[]): ExecutorOptions {
   if (command !== undefined && name !== undefined) {
     throw new Error("kruntimes executor: specify --interpreter or --command, not both");
   }
-  const { "default-limits": limits, storage } = values;
+  const { "default-limits": limits, storage, "workspace-root": root } = values;
   const common = {
     socketPath,
     ...(limits && { defaultLimits: JSON.parse(limits) as LimitAmounts }),
-    ...(storage && { storage: { budgets: storage.map((text) => JSON.parse(text) as StorageBudget) } }),
+    ...(storage && {
+      storage: { budgets: storage.map((text) => JSON.parse(text) as StorageBudget), ...(root && { root }) },
+    }),
     ...parseGracePeriod(values["grace-period"]),
-    ...parseConfinement(values.confinement, values["workspace-root"]),
+    ...parseConfinement(values.confinement, root),
   };
   if (command !== undefined) return { ...common, command };
   const interpreter = interpreters.find((known) => known === name);

@@ -26,7 +26,7 @@ import { DiskGuard } from "#runtime/executor/usage/disk-guard.ts";
 import { systemDiskReader } from "#runtime/executor/usage/disk-reader.ts";
 import { ProcessSampler } from "#runtime/executor/usage/sampler.ts";
 import { defaultWatchdogMs, startWatchdog } from "#runtime/executor/watchdog.ts";
-import type { ExecutorHealth } from "#runtime/executor-client.ts";
+import type { ExecutorHealth, HealthOptions } from "#runtime/executor-client.ts";
 import { retainedBytes } from "#runtime/proto/limits.ts";
 import { errorMessage } from "#util/error-message.ts";
 
@@ -113,12 +113,13 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     options.confinement && (await setUpConfinement(options.confinement, dirname(socketPath), withoutLibc));
   if (confinement?.report.problem) log.warn("Runs cannot be confined", { problem: confinement.report.problem });
   const { budgets = [], root = podPaths.workspace } = options.storage ?? {};
+  const disk = new DiskGuard({ clock, reader: systemDiskReader(bootTime), budgets, root });
   const accounts = new Accounts({
     ...{ clock, processes, memory, background },
     executor: socketPath,
     defaults: options.defaultLimits ?? {},
     sampler: new ProcessSampler(socketPath, tags, watchdog?.renew),
-    disk: new DiskGuard({ clock, reader: systemDiskReader(bootTime), budgets, root }),
+    disk,
   });
   const world: ExecutionWorld = {
     accounts,
@@ -143,7 +144,8 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   if (found > 0) log.warn("killed processes left by a previous executor", { processes: found });
 
   let stopping: Promise<void> | undefined;
-  const health = ({ liveOwnersOnly } = { liveOwnersOnly: false }): ExecutorHealth => {
+  const health = ({ liveOwnersOnly, freeingSpace }: HealthOptions = {}): ExecutorHealth => {
+    if (freeingSpace) disk.noteFreeingSpace();
     const problem =
       stopping === undefined
         ? (confinement?.problem ?? findInterpreter(options, path).problem)

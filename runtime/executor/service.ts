@@ -65,6 +65,7 @@ export function runtimeService({ executions, health, log, clock }: ServiceOption
           openAttempts: [],
           breaches: [],
           diskPressure: "",
+          storages: [],
         };
         return { ...absent, ...rest, bootTimeMicros: toMicros(bootTime) };
       },

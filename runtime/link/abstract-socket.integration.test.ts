@@ -35,7 +35,7 @@ async function executor(options: { readonly abstractSocket?: true } = { abstract
 function health() {
   const channel = directChannel(socketPath, grpcChannel(socketPath), systemClock);
   onTestFinished(() => channel.close());
-  return () => channel.call(services.Runtime.Health, { liveOwnersOnly: false }, 60_000);
+  return () => channel.call(services.Runtime.Health, { liveOwnersOnly: false, freeingSpace: false }, 60_000);
 }
 
 async function listen(address: string, accept: Parameters<typeof createServer>[1]) {

@@ -57,14 +57,14 @@ test("uses gRPC for a server that only supports gRPC, such as a Custom server", 
   const { bootId } = await executor();
   rmSync(directPath(socketPath));
   const channel = open();
-  expect(await channel.call(Health, { liveOwnersOnly: false }, 60_000)).toMatchObject({ bootId });
+  expect(await channel.call(Health, { liveOwnersOnly: false, freeingSpace: false }, 60_000)).toMatchObject({ bootId });
   await expect(Array.fromAsync(channel.stream(Watch, watched))).rejects.toMatchObject({ code: status.NOT_FOUND });
 });
 
 test("uses gRPC if the path is too long for the second socket", async () => {
   socketPath = `${directory}/`.padEnd(107, "s");
   const { bootId } = await executor();
-  expect(await open().call(Health, { liveOwnersOnly: false }, 60_000)).toMatchObject({ bootId });
+  expect(await open().call(Health, { liveOwnersOnly: false, freeingSpace: false }, 60_000)).toMatchObject({ bootId });
 });
 
 test("an unanswered call ends at its deadline or by its signal, and is cancelled on the server", async () => {
@@ -72,10 +72,14 @@ test("an unanswered call ends at its deadline or by its signal, and is cancelled
   const clock = new VirtualClock();
   const channel = open(clock);
   const leaving = new AbortController();
-  const late = expect(channel.call(Health, { liveOwnersOnly: false }, 1000)).rejects.toMatchObject({
-    code: status.DEADLINE_EXCEEDED,
-  });
-  const left = expect(channel.call(Health, { liveOwnersOnly: false }, 9000, leaving.signal)).rejects.toMatchObject({
+  const late = expect(channel.call(Health, { liveOwnersOnly: false, freeingSpace: false }, 1000)).rejects.toMatchObject(
+    {
+      code: status.DEADLINE_EXCEEDED,
+    },
+  );
+  const left = expect(
+    channel.call(Health, { liveOwnersOnly: false, freeingSpace: false }, 9000, leaving.signal),
+  ).rejects.toMatchObject({
     code: status.CANCELLED,
   });
   await expect.poll(() => heads.length).toBe(2);
@@ -115,17 +119,21 @@ test.each([
   let calls = 0;
   await server((call, send, socket) => (calls++ === 0 ? socket.write(bytes) : send({ call, code: status.OK })));
   const channel = open();
-  await expect(channel.call(Health, { liveOwnersOnly: false }, 1000)).rejects.toMatchObject({
+  await expect(channel.call(Health, { liveOwnersOnly: false, freeingSpace: false }, 1000)).rejects.toMatchObject({
     code: status.UNAVAILABLE,
   });
-  expect(await channel.call(Health, { liveOwnersOnly: false }, 1000)).toMatchObject({ healthy: false });
+  expect(await channel.call(Health, { liveOwnersOnly: false, freeingSpace: false }, 1000)).toMatchObject({
+    healthy: false,
+  });
 });
 
 test("limits the data buffered for a server that has stopped reading", async () => {
   const stuck = Promise.withResolvers<Socket>();
   await server((_call, _send, socket) => stuck.resolve(socket.pause()));
   const channel = open();
-  const first = expect(channel.call(Health, { liveOwnersOnly: false }, 1000)).rejects.toMatchObject({
+  const first = expect(
+    channel.call(Health, { liveOwnersOnly: false, freeingSpace: false }, 1000),
+  ).rejects.toMatchObject({
     code: status.UNAVAILABLE,
   });
   const socket = await stuck.promise;
@@ -142,7 +150,7 @@ test("an oversized request is rejected without affecting others", async () => {
   const request = { ...codec.decode(Execute.request, Buffer.alloc(0)), script: "x".repeat(9e6) };
   const [large, small] = await Promise.allSettled([
     channel.call(Execute, request, 1000),
-    channel.call(Health, { liveOwnersOnly: false }, 1000),
+    channel.call(Health, { liveOwnersOnly: false, freeingSpace: false }, 1000),
   ]);
   expect(large).toMatchObject({ reason: { code: status.RESOURCE_EXHAUSTED } });
   expect(small).toMatchObject({ value: { bootId } });

@@ -61,9 +61,9 @@ export class RemoteExecutor implements ExecutorClient {
     this.#channel.close();
   }
 
-  async health(signal?: AbortSignal, options: HealthOptions = { liveOwnersOnly: false }): Promise<ExecutorHealth> {
+  async health(signal?: AbortSignal, options?: HealthOptions): Promise<ExecutorHealth> {
     const { bootTimeMicros, ...rest } = await this.#channel
-      .call(Health, options, healthDeadlineMs, signal)
+      .call(Health, { liveOwnersOnly: false, freeingSpace: false, ...options }, healthDeadlineMs, signal)
       .catch(unavailable);
     const breaches = rest.breaches.flatMap(({ breach, ...id }) =>
       breach ? [{ ...id, breach: breachFromWire(breach) }] : [],

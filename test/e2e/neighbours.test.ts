@@ -118,3 +118,13 @@ test.concurrent("a nearly full Pod keeps a user's workspace, and starts only the
   expect(await statusOf(namespace, "clean", "test -s kept && rm /tmp/big", { workspace })).toMatchObject(succeeded);
   expect((await finished(client, waiting)).status).toMatchObject(succeeded);
 });
+
+test.concurrent("jobs do not fail for the files that finished jobs have left", { timeout: 300_000 }, async () => {
+  await using created = await testNamespace("finished-files");
+  await readyRuntime(client, bashRuntime(created.name, { workspace: { emptyDir: { sizeLimit: "400Mi" } } }));
+  for (const [index, parts] of [12, 12, 12, 12, 12, 65].entries()) {
+    const write = `for n in {1..${parts}}; do head -c 5M /dev/zero >>data; sleep 0.1; done`;
+    const jobEnd = await startJob(created.name, `job-${index}`, write, "test -s data");
+    expect(await jobEnd()).toMatchObject({ phase: "Succeeded" });
+  }
+});

@@ -67,6 +67,21 @@ test("a workspace starts a Pod and keeps it, and Runs that wait for that Pod add
   expect(calm.pods()).toEqual([]);
 });
 
+test("a failed job's files stay for their TTL on a Pod that stays anyway", async () => {
+  using calm = await calmWorld(
+    { autoscaling: { ...fromZero.autoscaling, minReplicas: 1 } },
+    podStartMs,
+    undefined,
+    120,
+  );
+  const jobs = { build: { "runs-on": "bash", steps: [{ name: "one", run: "sim exits 1" }] } };
+  await calm.world.user.of(workflowRuns).create({ metadata: { name: "ci", namespace }, spec: { jobs } });
+  await calm.elapse(110_000);
+  expect(calm.world.objects(persistentWorkspaces)).toMatchObject([{ status: { phase: "Bound" } }]);
+  await calm.elapse(30_000);
+  expect(calm.world.objects(persistentWorkspaces)).toEqual([]);
+});
+
 test("a workflow starts a Pod, and the workspace of its finished job does not delay the Pod's removal", async () => {
   using calm = await calmWorld(fromZero, podStartMs);
   const jobs = { build: { "runs-on": "bash", steps: [{ name: "one", run: "sim lasts 1000" }] } };

@@ -2,10 +2,9 @@ import { groupsAnnotation } from "#api/concurrency-groups.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { type Run, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { labels } from "#api/labels.ts";
+import { annotations, labels } from "#api/labels.ts";
 import { type KubeObject, keyOf, type New, type NewMeta } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
-import { autoscalingOf } from "#api/runtimes.ts";
 import { boundOf } from "#api/schema.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
@@ -30,7 +29,7 @@ import type { Effect } from "../run/effects.ts";
 import { buildRun } from "../step/build-run.ts";
 import { findStep } from "../step/context.ts";
 import { neverClaimed } from "../step/observe-script.ts";
-import { followUps } from "./follow-ups.ts";
+import { evictionThresholdFor, followUps } from "./follow-ups.ts";
 
 type EffectOf<Type extends Effect["type"]> = Extract<Effect, { type: Type }>;
 
@@ -246,15 +245,13 @@ export function createEffects(
     }
   }
 
-  /** A finished job's files must not keep a Pod that autoscaling would otherwise remove, or keep a Pod's disk full. */
-  function ttlSecondsOf({ metadata, spec }: PersistentWorkspace): number {
+  /** The files of a job that has filled its Pod's disk are deleted at once. */
+  function ttlSecondsOf({ metadata }: PersistentWorkspace): number {
     if (informers.runs.byIndex("filledWorkspace", keyOf({ metadata })).length > 0) return 0;
-    const runtime = informers.runtimes.get(`${metadata.namespace}/${spec.runtime}`);
-    const idleMs = (runtime && autoscalingOf(runtime.spec)?.idleTimeoutMs) ?? Number.POSITIVE_INFINITY;
-    return Math.min(options.workspaceTtlSeconds, Math.floor(idleMs / 1000));
+    return options.workspaceTtlSeconds;
   }
 
-  /** This write makes a concurrent expiry conflict. If the workspace has expired first, the job fails with WorkspaceLost. */
+  /** This write makes a concurrent expiry or eviction conflict. If the workspace is released first, the job fails with WorkspaceLost. */
   function reclaim(workspace: PersistentWorkspace, attempt: number): Promise<void> {
     const metadata = { uid: workspace.metadata.uid, labels: { [labels.attempt]: String(attempt) } };
     return patchChild(workspaceClient, informers.workspaces, workspace, {
@@ -283,7 +280,8 @@ export function createEffects(
           if (hasNewAction()) return;
           if (isDedicated(workspace)) return deleteWorkspace(workspace);
           const spec = { ttlSecondsAfterUnused: ttlSecondsOf(workspace), ...(workspace.spec.save && { save: null }) };
-          const patch = { metadata: { uid: workspace.metadata.uid }, spec };
+          const marks = { [annotations.evictWhen]: evictionThresholdFor(workspace, status) };
+          const patch = { metadata: { uid: workspace.metadata.uid, annotations: marks }, spec };
           await patchChild(workspaceClient, informers.workspaces, workspace, patch);
         },
       })),

@@ -4,6 +4,7 @@ import type { JobStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workf
 import { labels } from "#api/labels.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import type { EvictionThreshold } from "#api/workspace-eviction.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { keptFiles } from "#workflows/child-workspace.ts";
 import { archiveToMove, workspaceNameOf } from "../job/workspace.ts";
@@ -32,6 +33,17 @@ export const needsTermination = ({ spec, status, metadata }: Run): boolean =>
 /** Whether the workspace has no TTL, and would be kept forever. */
 export const lacksTtl = ({ spec, metadata }: PersistentWorkspace): boolean =>
   spec.ttlSecondsAfterUnused === undefined && metadata.deletionTimestamp === undefined;
+
+/** Users inspect and retry a job that has ended without success, so its files are kept for as long as possible. */
+export function evictionThresholdFor(
+  { metadata }: PersistentWorkspace,
+  { jobs }: WorkflowRunStatus,
+): EvictionThreshold {
+  const job = jobs?.[metadata.labels?.[labels.job] ?? ""];
+  const isUnsuccessful =
+    job !== undefined && hasEnded(job.phase) && job.phase !== "Succeeded" && job.phase !== "Skipped";
+  return isUnsuccessful ? "NearlyFull" : "HalfFull";
+}
 
 /** Determines which objects a WorkflowRun no longer needs, given the status that was just stored. */
 export function followUps(observed: ObservedState, status: WorkflowRunStatus): FollowUps {

@@ -12,8 +12,6 @@ import { retryTransient } from "../retry.ts";
 import { restoreFiles, saveFiles, type TransferContext } from "./save-restore.ts";
 import type { WorkspaceView } from "./workspaces.ts";
 
-type View = WorkspaceView & { values(): Iterable<PersistentWorkspace> };
-
 interface Transfer {
   readonly request: string;
   readonly cancel: AbortController;
@@ -26,13 +24,13 @@ const drainPollMs = 100;
 /** Performs the saves and restores that this Pod's workspaces request. See `api/workspace-save.ts` for the protocol. */
 export class WorkspaceTransfers {
   readonly #context: TransferContext;
-  readonly #view: View;
+  readonly #view: WorkspaceView;
   readonly #life: AbortSignal;
   /** By workspace name. An entry remains until the watch shows its report, so that the transfer is not repeated. */
   readonly #transfers = new Map<string, Transfer>();
   #isAnnouncing = false;
 
-  constructor(context: TransferContext, view: View, life: AbortSignal) {
+  constructor(context: TransferContext, view: WorkspaceView, life: AbortSignal) {
     this.#context = context;
     this.#view = view;
     this.#life = life;

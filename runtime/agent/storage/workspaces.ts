@@ -19,6 +19,7 @@ import type { AgentDeps } from "../deps.ts";
 /** What the agent knows of the workspaces that are bound to its Pod. */
 export interface WorkspaceView {
   get(name: string): PersistentWorkspace | undefined;
+  values(): Iterable<PersistentWorkspace>;
   /** Whether an unfinished Run that is running here, or is assigned to this Pod, references the workspace. */
   isReferenced(name: string): boolean;
 }

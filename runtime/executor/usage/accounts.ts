@@ -42,6 +42,7 @@ export class Accounts {
   readonly #accounts = new Map<string, Account>();
   /** The accounts whose processes are being killed. */
   readonly #killing = new Map<Account, Promise<unknown>>();
+  #pausedPids: ReadonlySet<number> = new Set();
   #cancel: Cancel | undefined;
   #isIdle = true;
 
@@ -50,9 +51,9 @@ export class Accounts {
     this.#check();
   }
 
-  get health(): Required<Pick<ExecutorHealth, "breaches" | "diskPressure">> {
+  get health(): Required<Pick<ExecutorHealth, "breaches" | "diskPressure" | "storages">> {
     const breaches = [...this.#accounts.values()].flatMap(({ id, breach }) => (breach ? [{ ...id, breach }] : []));
-    return { breaches, diskPressure: this.#deps.disk.pressure };
+    return { breaches, diskPressure: this.#deps.disk.pressure, storages: this.#deps.disk.usage };
   }
 
   get(id: ExecutionId): Account | undefined {
@@ -132,10 +133,22 @@ export class Accounts {
       if (breach !== undefined) this.#kill(scope, breach);
     }
     disk.check(accounts, ({ scope }, breach) => this.#kill(scope, breach));
+    this.#pauseOnly(disk.paused);
     const isEnforcing = disk.isFilling || accounts.some(({ limits }) => Object.values(limits).some(Boolean));
     const { minMs, maxMs, factor } = isEnforcing ? enforcing : observing;
     if (!this.#isIdle) this.#schedule(Math.min(maxMs, Math.max(minMs, factor * (clock.monotonic() - start))));
     else if (disk.hasBudgets) this.#schedule(idleMs);
+  }
+
+  /** Parents stop first and continue last, so that a shell with job control does not see its child as suspended. */
+  #pauseOnly(accounts: ReadonlySet<Account>): void {
+    const { processes } = this.#deps;
+    const pids = new Set(
+      [...accounts].flatMap((account) => account.processes.map(({ pid }) => pid)).sort((a, b) => a - b),
+    );
+    for (const pid of pids) if (!this.#pausedPids.has(pid)) processes.signal(pid, "SIGSTOP");
+    for (const pid of [...this.#pausedPids].reverse()) if (!pids.has(pid)) processes.signal(pid, "SIGCONT");
+    this.#pausedPids = pids;
   }
 
   /** There is no grace period, because the program would continue to use what the other Runs need. */

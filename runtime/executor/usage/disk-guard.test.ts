@@ -51,7 +51,7 @@ function podWith(budget: StorageBudget) {
       accounts.push(account);
       guard.noteUse(account);
       return (mebibytes: number, path = `/w/runs/${runUid}`) => {
-        if (account.breach) return;
+        if (account.breach || guard.paused.has(account)) return;
         sizes.set(path, (sizes.get(path) ?? 0) + mebibytes * mib);
         changedAt.set(path, clock.now());
         account.update([], { pid: 2, cpuMs: 0, writtenBytes: Math.max(0, mebibytes) * mib });
@@ -159,4 +159,40 @@ test("a task does not succeed if it exceeds its limit in a large directory just 
   await pod.tick(100);
   write(600);
   expect(await pod.endRuns()).toEqual(["DiskLimitExceeded"]);
+});
+
+test.for([volume, claim])(
+  "a Run waits while the agent deletes another workspace, and then continues",
+  async (budget) => {
+    const pod = podWith(budget);
+    pod.sizes.set("/w/persistent/finished", 700 * mib);
+    await pod.tick(20);
+    const write = pod.start("fast");
+    await pod.tick(300, () => [write(10), pod.guard.noteFreeingSpace()]);
+    expect(pod.sizes.get("/w/runs/fast")).toBeLessThan(300 * mib);
+    pod.sizes.delete("/w/persistent/finished");
+    await pod.tick(50, () => write(10));
+    expect(pod.sizes.get("/w/runs/fast")).toBeGreaterThan(700 * mib);
+    expect(pod.stopped()).toEqual([]);
+  },
+);
+
+test.for([
+  ["has nothing to delete", false, 100],
+  ["never finishes", true, 1300],
+] as const)("a paused Run fails if the agent %s", async ([, isFreeing, ticks]) => {
+  const pod = podWith(volume);
+  pod.sizes.set("/w/persistent/other", 700 * mib);
+  const write = pod.start("fast");
+  await pod.tick(ticks, () => [write(10), isFreeing && pod.guard.noteFreeingSpace()]);
+  expect([pod.stopped(), pod.guard.paused.size]).toEqual([["fast DiskPressure"], 0]);
+});
+
+test("the inputs of a Run count while the agent downloads them", async () => {
+  const pod = podWith(volume);
+  for (const bytes of [mib, 600 * mib]) {
+    pod.sizes.set("/w/.kruntimes/runs/new", bytes);
+    await pod.tick(20);
+    expect(pod.guard.usage).toMatchObject([{ usedBytes: bytes }]);
+  }
 });

@@ -5,7 +5,7 @@
 import type { StorageBudget } from "#api/limits.ts";
 import { runParents, workspaceParents } from "#files/layout.ts";
 import type { Clock } from "#kube/ports.ts";
-import type { Breach } from "#runtime/executor-client.ts";
+import type { Breach, StorageUsage } from "#runtime/executor-client.ts";
 import type { Account } from "./account.ts";
 import { diskBreach } from "./breaches.ts";
 import { DirectoryMeter } from "./directory-meter.ts";
@@ -30,6 +30,9 @@ const toleratedBytes = 2 ** 20;
 const maxUnusedMeters = 100;
 /** Thousands of workspaces can be waiting for their TTL, so each one adds to the pause between two listings. */
 const listPauseMsPerEntry = 0.25;
+/** How long a paused Run waits for the agent to report that it is freeing space, and how long it waits in total. */
+const agentTimeoutMs = 5000;
+const maxPauseMs = 120_000;
 
 export class DiskGuard {
   readonly #deps: DiskGuardDeps;
@@ -42,11 +45,14 @@ export class DiskGuard {
   /** The large directories that Runs have used. A new meter would measure a workspace again for each of its Runs. */
   readonly #unused = new Map<string, DirectoryMeter>();
   #listed: readonly string[] = [];
+  #listedAt = 0;
   #listAt = 0;
   #refreshing: Promise<void> | undefined;
   /** For each Run that seems to use too much, the time after which its directories must have been measured. */
   #suspects = new Map<Account, number>();
   #checkedAt = 0;
+  #freeingAt = 0;
+  readonly #paused = new Set<Account>();
 
   constructor(deps: DiskGuardDeps) {
     const { budgets, root } = deps;
@@ -70,6 +76,27 @@ export class DiskGuard {
     return this.#storages.find(({ pressure }) => pressure)?.pressure ?? "";
   }
 
+  get usage(): StorageUsage[] {
+    const { clock, root } = this.#deps;
+    return this.#storages
+      .filter(({ capacity }) => Number.isSafeInteger(capacity))
+      .map(({ used, capacity, budget, measuredAt }) => ({
+        usedBytes: used,
+        capacityBytes: capacity,
+        holdsWorkspaces: budget.paths.includes(root),
+        ageMs: Math.ceil(clock.monotonic() - measuredAt),
+      }));
+  }
+
+  /** The Runs that must not execute until the agent has freed space, as of the last check. */
+  get paused(): ReadonlySet<Account> {
+    return this.#paused;
+  }
+
+  noteFreeingSpace(): void {
+    this.#freeingAt = this.#deps.clock.monotonic();
+  }
+
   /** Call this for each new attempt, because it can end before the next check. */
   noteUse({ directories }: Account): void {
     for (const path of [...directories, ...this.#mounts]) {
@@ -88,7 +115,10 @@ export class DiskGuard {
     this.#enforce(active, stop);
     const sharers = Math.max(1, meters.filter(({ wasUsed, costMs }) => wasUsed && costMs > largeMs / 10).length);
     let running = meters.filter(({ measuring }) => measuring).length;
+    const ofRuns = runParents(this.#deps.root).map((parent) => `${parent}/`);
     for (const meter of meters) {
+      // The agent downloads a Run's source and inputs before the Run has an account.
+      meter.wasUsed ||= ofRuns.some((parent) => meter.path.startsWith(parent));
       if (meter.measuring || running >= maxMeasurements) continue;
       if (!meter.wasUsed && !meter.isStale(meters.length)) continue;
       const writers = this.#writersOf(meter, active);
@@ -133,16 +163,41 @@ export class DiskGuard {
       const breach = this.#breachOf(account);
       if (breach !== undefined && isConfirmed(account)) stop(account, breach);
     }
+    const wasPaused = new Set(this.#paused);
+    this.#paused.clear();
     for (const storage of this.#storages) {
       if (storage.budget.bytes !== undefined) {
+        storage.measuredAt = this.#listedAt;
         storage.used = sizeOf([...this.#meters.values()].filter((meter) => this.#storagesOf(meter).includes(storage)));
       }
-      const filler = storage.findFiller(candidates, now);
-      if (filler === undefined || !isConfirmed(filler)) continue;
+      const fillers = storage.findFillers(candidates, now);
+      const [filler] = fillers;
+      if (filler === undefined) {
+        storage.pausedSince = undefined;
+        continue;
+      }
+      const waits = this.#waitsForSpace(storage, filler, now);
+      for (const account of fillers) if (waits || wasPaused.has(account)) this.#paused.add(account);
+      if (waits || !isConfirmed(filler)) continue;
       stop(filler, { reason: "DiskPressure", message: `${storage.pressure}, and this Run was filling it` });
       for (const each of this.#storages) each.noteStopped(now);
     }
     this.#checkedAt = now;
+  }
+
+  /** A Run must not fail for files that are about to be deleted. Only the agent knows which workspaces are still needed. */
+  #waitsForSpace(storage: SharedStorage, filler: Account, now: number): boolean {
+    const { root } = this.#deps;
+    if (!storage.budget.paths.includes(root)) return false;
+    const parents = workspaceParents(root);
+    const otherWorkspaces = [...this.#meters.values()].filter(
+      ({ path }) => !filler.directories.includes(path) && parents.some((parent) => path.startsWith(`${parent}/`)),
+    );
+    // On a separate file system, unused workspaces are not measured.
+    if (storage.budget.bytes !== undefined && sizeOf(otherWorkspaces) < storage.excess) return false;
+    storage.pausedSince ??= now;
+    const since = storage.pausedSince;
+    return now < Math.min(Math.max(since, this.#freeingAt) + agentTimeoutMs, since + maxPauseMs);
   }
 
   #breachOf(account: Account): Breach | undefined {
@@ -179,8 +234,10 @@ export class DiskGuard {
 
   async #refresh(): Promise<void> {
     const { reader, clock } = this.#deps;
-    if (clock.monotonic() >= this.#listAt) {
+    const start = clock.monotonic();
+    if (start >= this.#listAt) {
       this.#listed = (await Promise.all(this.#parents.map((path) => reader.list(path)))).flat();
+      this.#listedAt = start;
       this.#listAt = clock.monotonic() + this.#listed.length * listPauseMsPerEntry;
     }
     for (const storage of this.#storages) {
@@ -190,7 +247,7 @@ export class DiskGuard {
       } = storage.budget;
       const found = bytes === undefined ? await reader.fileSystem(path) : undefined;
       // Some network file systems report no size.
-      if (found?.capacity) Object.assign(storage, found);
+      if (found?.capacity) Object.assign(storage, found, { measuredAt: start });
     }
   }
 

@@ -97,3 +97,9 @@ export const systemDiskReader = (startTime: number): DiskReader => ({
       ignore,
     ),
 });
+
+/** Returns the bytes that a directory occupies, as the executor counts them. */
+export async function diskUsage(path: string): Promise<number> {
+  const { bytes } = await systemDiskReader(0).measure(path, { skipped: new Set(), recentSince: 0, pids: [] });
+  return bytes;
+}

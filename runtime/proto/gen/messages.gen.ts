@@ -194,6 +194,7 @@ export type ForgetResponse = Readonly<Record<string, never>>;
 
 export interface HealthRequest {
   readonly liveOwnersOnly: boolean;
+  readonly freeingSpace: boolean;
 }
 
 export interface HealthResponse {
@@ -208,7 +209,15 @@ export interface HealthResponse {
   readonly openAttempts: readonly Attempt[];
   readonly breaches: readonly AttemptBreach[];
   readonly diskPressure: string;
+  readonly storages: readonly StorageUsage[];
   readonly confinement?: Confinement | undefined;
+}
+
+export interface StorageUsage {
+  readonly usedBytes: number;
+  readonly capacityBytes: number;
+  readonly holdsWorkspaces: boolean;
+  readonly ageMs: number;
 }
 
 export interface Confinement {
@@ -308,6 +317,7 @@ export interface Messages {
   readonly ForgetResponse: ForgetResponse;
   readonly HealthRequest: HealthRequest;
   readonly HealthResponse: HealthResponse;
+  readonly StorageUsage: StorageUsage;
   readonly Confinement: Confinement;
   readonly Attempt: Attempt;
   readonly FunctionRef: FunctionRef;

@@ -149,6 +149,7 @@ export const schema: Schema = {
     ForgetResponse: [],
     HealthRequest: [
       {"number":1,"name":"liveOwnersOnly","type":"bool"},
+      {"number":2,"name":"freeingSpace","type":"bool"},
     ],
     HealthResponse: [
       {"number":1,"name":"healthy","type":"bool"},
@@ -162,7 +163,14 @@ export const schema: Schema = {
       {"number":9,"name":"openAttempts","type":"message","of":"Attempt","repeated":true},
       {"number":20,"name":"breaches","type":"message","of":"AttemptBreach","repeated":true},
       {"number":21,"name":"diskPressure","type":"string"},
+      {"number":22,"name":"storages","type":"message","of":"StorageUsage","repeated":true},
       {"number":10,"name":"confinement","type":"message","of":"Confinement"},
+    ],
+    StorageUsage: [
+      {"number":1,"name":"usedBytes","type":"int64"},
+      {"number":2,"name":"capacityBytes","type":"int64"},
+      {"number":3,"name":"holdsWorkspaces","type":"bool"},
+      {"number":4,"name":"ageMs","type":"int64"},
     ],
     Confinement: [
       {"number":1,"name":"abi","type":"int32"},

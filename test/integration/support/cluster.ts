@@ -73,7 +73,9 @@ export class TestCluster {
   }
 
   static async start(
-    change: Pick<ClusterOptions, "jobWorkspaceTtlSeconds" | "pool" | "storage" | "archive" | "archiveDatabase"> = {},
+    change: Partial<
+      Pick<ClusterOptions, "entry" | "jobWorkspaceTtlSeconds" | "pool" | "storage" | "archive" | "archiveDatabase">
+    > = {},
   ): Promise<TestCluster> {
     const directory = await mkdtemp(join(tmpdir(), "krt-"));
     const cluster = await startCluster({

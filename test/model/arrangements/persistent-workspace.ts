@@ -1,6 +1,7 @@
 import type { AnyMachineSnapshot } from "xstate";
+import { publish } from "#agent-link/agent-lease.ts";
 import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
-import { annotations, workspaceFinalizer } from "#api/labels.ts";
+import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { pendingRestore, pendingSave } from "#api/workspace-save.ts";
 import type { FaultRequest } from "#apiserver/index.ts";
@@ -84,6 +85,23 @@ class WorkspaceStage implements Stage {
     const save = pendingSave(workspace.status);
     const report = { request: save ?? pendingRestore(workspace), archive: save && archiveOf(save), error };
     await this.patch({ metadata: { annotations: { [annotations.transferReport]: JSON.stringify(report) } } });
+  }
+
+  /** Ends the workspace's job, and asks for its disk space as the agent would. */
+  async requestEviction(): Promise<void> {
+    await this.patch({
+      metadata: { annotations: { [annotations.evictWhen]: "HalfFull" } },
+      spec: { ttlSecondsAfterUnused: 1e9 },
+    });
+    await this.plane.settle();
+    const { metadata, status } = await this.plane.client.of(persistentWorkspaces).get({ name, namespace });
+    const pod = { namespace, name: podName, uid: status?.boundPodUID ?? "" };
+    const value = { pressure: false, evict: [metadata.uid] };
+    await publish(this.plane.client, pod, {
+      annotation: annotations.diskReport,
+      value,
+      labels: { [labels.runtime]: "bash" },
+    });
   }
 
   deleteSubject(): Promise<unknown> {
@@ -243,6 +261,14 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
       },
     ),
     scene(
+      "the workspace of a finished job on a full disk",
+      { finalizers: [workspaceFinalizer] },
+      {
+        Pending: () => [bindTo(true)],
+        Bound: () => [{ type: "EVICTION_REQUESTED", isEvictable: true, activeRuns: 0, message, now }],
+      },
+    ),
+    scene(
       "a workspace that is saved",
       { finalizers: [workspaceFinalizer] },
       { Pending: () => [bindTo(true)], Bound: saving, Lost: saveResults },
@@ -304,6 +330,7 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
     RESTORED: (stage) => stage.report(),
     RESTORE_FAILED: (stage) => stage.report(message),
     TTL_SEEN: noAction,
+    EVICTION_REQUESTED: (stage) => stage.requestEviction(),
     async DELETED(stage) {
       await stage.exists();
       await stage.deleteSubject();

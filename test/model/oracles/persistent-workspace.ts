@@ -94,6 +94,7 @@ export const persistentWorkspaceOracle: Oracle = {
       SAVE_UNSUPPORTED: (before, event) => !saveOf(before).request && saveOf(before).error !== field(event, "message"),
       ...always("LOSE", "DELETED"),
       TTL_SEEN: hasExpired,
+      EVICTION_REQUESTED: (_, event) => field(event, "isEvictable") === true && field(event, "activeRuns") === 0,
       SAVE_UNNEEDED: (before, event) =>
         saveOf(before).archive ? !field(event, "isOfRunningJob") : has(before, "save"),
       ...usage,
@@ -119,6 +120,7 @@ export const persistentWorkspaceOracle: Oracle = {
     LOSE: ["Lost"],
     POD_FAILED: ["Lost"],
     DELETED: ["Released"],
+    EVICTION_REQUESTED: ["Released"],
     TTL_SEEN: ({ before }) => [before.phase === "Lost" ? "Lost" : "Released"],
     RESTORE_FAILED: ["Lost"],
     RESTORED: ["stays"],
@@ -170,8 +172,12 @@ export const persistentWorkspaceOracle: Oracle = {
         !effects.includes("removeFinalizer") || after.phase === "Lost" || !has(after, "boundPodUID"),
       "a workspace that its TTL releases is asked to be deleted":
         event.type !== "TTL_SEEN" || effects.includes("requestDeletion"),
-      "deletion is requested only of a workspace that its TTL released, or that was lost":
+      "an eviction is recorded as the reason, and deletes the workspace":
+        event.type !== "EVICTION_REQUESTED" ||
+        (after.reason === "WorkspaceEvicted" && effects.includes("requestDeletion")),
+      "deletion is requested only of a workspace that its TTL released, or that was evicted or lost":
         !effects.includes("requestDeletion") ||
+        event.type === "EVICTION_REQUESTED" ||
         event.type === "NOT_DELETED" ||
         (event.type === "TTL_SEEN" && before.phase === "Lost") ||
         (after.phase === "Released" && after.reason === "TTLExpired"),

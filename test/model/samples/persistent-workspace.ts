@@ -60,6 +60,14 @@ export const persistentWorkspaceSamples: Samples<PersistentWorkspaceEvent> = {
     now: at(100),
     ...facts,
   })),
+  EVICTION_REQUESTED: [{}, { isEvictable: false }, { activeRuns: 1 }].map((facts) => ({
+    type: "EVICTION_REQUESTED",
+    isEvictable: true,
+    activeRuns: 0,
+    message,
+    now: at(95),
+    ...facts,
+  })),
   USE: [
     { type: "USE", activeRuns: 1, now: at(20) },
     { type: "USE", activeRuns: 2, now: at(21) },

@@ -118,6 +118,8 @@ const finalizers = [workspaceFinalizer];
 const withFinalizer = { BIND: { ...bind, finalizer: true }, FINALIZER_LEFT: {} };
 const spec = { ttlSecondsAfterUnused: 0 };
 const ttl = { ttlSeconds: 0, cleanupPolicy: "DeleteAfterTTL", activeRuns: 0, hasElapsed: true, now };
+const eviction = { evictionRequest: "disk is full", meta: { annotations: { [annotations.evictWhen]: "HalfFull" } } };
+const evicted = { message: "disk is full", activeRuns: 0, now };
 
 const runtime = makeRuntime();
 const withService = (image: string, ageMs = 2000): SeenPod["workspace"] => ({
@@ -275,6 +277,17 @@ testObservers("persistent-workspace", {
       { ...awaitsRun, TTL_SEEN: ttl },
     ),
     "the TTL has expired": situation({ spec }, { TTL_SEEN: ttl }),
+    "the disk space of a finished job is needed": situation(
+      { ...eviction, spec: { ttlSecondsAfterUnused: 1 } },
+      { TTL_SEEN: { ...ttl, ttlSeconds: 1, hasElapsed: false }, EVICTION_REQUESTED: { ...evicted, isEvictable: true } },
+    ),
+    "the disk space of a finished job is needed after its TTL": situation(
+      { ...eviction, spec },
+      { TTL_SEEN: ttl, EVICTION_REQUESTED: { ...evicted, isEvictable: true } },
+    ),
+    "a Retry has taken the workspace back before its eviction": situation(eviction, {
+      EVICTION_REQUESTED: { ...evicted, isEvictable: false },
+    }),
     retained: situation(
       { spec: { ...spec, cleanupPolicy: "Retain" } },
       { TTL_SEEN: { ...ttl, cleanupPolicy: "Retain" } },

@@ -44,7 +44,7 @@
 - apiGroups: [""]
   resources: [nodes]
   verbs: [list, watch]
-# Agents report the confinement of their Pods in Leases.
+# Agents report the confinement and the disk usage of their Pods in Leases.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [list, watch]

@@ -1,0 +1,35 @@
+/** Finds the requests to delete a workspace before its TTL. See `api/workspace-eviction.ts` for the protocol. */
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { keyOf } from "#api/meta.ts";
+import { isMarkedForRemoval } from "#api/retirement.ts";
+import { diskReportOf } from "#controllers/agent-reports.ts";
+import type { Informers } from "#controllers/informers.ts";
+
+/** Returns why the bound Pod should no longer hold the workspace, or undefined if the workspace can stay. */
+export function evictionRequestFor(
+  { metadata, spec, status }: PersistentWorkspace,
+  informers: Informers,
+): string | undefined {
+  const pod = informers.pods.get(`${metadata.namespace}/${status?.boundPod}`);
+  if (pod === undefined) return undefined;
+  const { name, uid } = pod.metadata;
+  if (diskReportOf(informers.leases.get(keyOf(pod)), uid).evict.includes(metadata.uid))
+    return `Pod ${name} needs the disk space`;
+  const isAutoscaled = informers.runtimes.get(`${metadata.namespace}/${spec.runtime}`)?.spec.autoscaling !== undefined;
+  return isAutoscaled && isMarkedForRemoval(pod) ? `Pod ${name} is being removed` : undefined;
+}
+
+/** Calls `wake` with the key of each workspace whose eviction may have been requested, other than by a change of its Pod. */
+export function watchEvictionRequests(informers: Informers, wake: (key: string) => void): void {
+  informers.leases.onChange((_, lease) => {
+    const uids = new Set(diskReportOf(lease, lease?.spec?.holderIdentity ?? "").evict);
+    if (lease === undefined || uids.size === 0) return;
+    for (const workspace of informers.workspaces.byIndex("pod", keyOf(lease))) {
+      if (uids.has(workspace.metadata.uid)) wake(keyOf(workspace));
+    }
+  });
+  informers.runtimes.onChange((old, next) => {
+    if (old?.spec.autoscaling !== undefined || next?.spec.autoscaling === undefined) return;
+    for (const workspace of informers.workspaces.byIndex("runtime", keyOf(next))) wake(keyOf(workspace));
+  });
+}

@@ -1,0 +1,135 @@
+import { publish } from "#agent-link/agent-lease.ts";
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
+import { type DiskReport, evictionThresholdOf, maxEvictions } from "#api/workspace-eviction.ts";
+import { workspaceLayout } from "#files/layout.ts";
+import type { ExecutorHealth, StorageUsage } from "#runtime/executor-client.ts";
+import { jsonEqual } from "#util/json.ts";
+import { parseTime } from "#util/time.ts";
+import type { AgentDeps } from "../deps.ts";
+import { bytesAbove, type EvictionCandidate, selectEvictions, totalBytes } from "./select-evictions.ts";
+import type { WorkspaceView } from "./workspaces.ts";
+
+interface Measurement {
+  readonly bytes: number;
+  /** The workspace's `lastUsedTime`. Another value means that a Run may have changed the files. */
+  readonly lastUsedTime: string | undefined;
+  /** When the workspace was removed, on the monotonic clock. */
+  removedAt?: number;
+}
+
+/** How often a report that asks for something is written again, in case the Lease was deleted. */
+const republishMs = 60_000;
+
+const isReleased = ({ metadata, status }: PersistentWorkspace): boolean =>
+  metadata.deletionTimestamp !== undefined || status?.phase === "Released";
+
+/** Reports disk pressure, and the workspaces that should be deleted. See `api/workspace-eviction.ts` for the protocol. */
+export class DiskReporter {
+  readonly #deps: AgentDeps;
+  readonly #view: WorkspaceView;
+  /** By workspace UID. Nothing is measured while the disk is less than half full. */
+  readonly #sizes = new Map<string, Measurement>();
+  #published: DiskReport | undefined;
+  #publishedAt = 0;
+  #isUpdating = false;
+  #expectsSpace = false;
+
+  constructor(deps: AgentDeps, view: WorkspaceView) {
+    this.#deps = deps;
+    this.#view = view;
+  }
+
+  /** Whether workspaces are being measured or deleted. */
+  get isFreeingSpace(): boolean {
+    return this.#expectsSpace;
+  }
+
+  noteRemoved({ metadata }: PersistentWorkspace): void {
+    const measurement = this.#sizes.get(metadata.uid);
+    if (measurement !== undefined) measurement.removedAt = this.#deps.clock.monotonic();
+  }
+
+  /** Updates the report. It never rejects, and does nothing while an earlier update is in progress. */
+  async update({ storages = [], diskPressure }: ExecutorHealth): Promise<void> {
+    if (this.#isUpdating || storages.length === 0 || this.#deps.oneRun !== undefined) return;
+    this.#isUpdating = true;
+    try {
+      const filling = storages.filter((one) => one.holdsWorkspaces && bytesAbove("HalfFull", one) > 0);
+      await this.#publish({ pressure: Boolean(diskPressure), evict: await this.#select(filling) });
+    } catch (error) {
+      this.#deps.logger.warn("could not report the Pod's disk usage; retrying", { error });
+    } finally {
+      this.#isUpdating = false;
+    }
+  }
+
+  async #select(storages: readonly StorageUsage[]): Promise<string[]> {
+    const { clock, self } = this.#deps;
+    this.#expectsSpace = storages.length > 0;
+    if (storages.length === 0) return [];
+    const workspaces = [...this.#view.values()].filter(({ status }) => status?.boundPodUID === self.podUid);
+    const measuredAt = clock.monotonic() - Math.max(...storages.map(({ ageMs }) => ageMs));
+    // The usage still counts these files. Ignoring that would delete more workspaces than necessary.
+    const leaving = this.#removedSince(measuredAt);
+    const candidates: EvictionCandidate[] = [];
+    for (const workspace of workspaces) {
+      const { metadata, status } = workspace;
+      const threshold = evictionThresholdOf(workspace);
+      if (threshold === undefined || status?.activeRuns || this.#view.isReferenced(metadata.name)) continue;
+      if (isReleased(workspace)) {
+        // Another finalizer can keep the object after its files are removed.
+        if (metadata.finalizers?.includes(workspaceFinalizer)) leaving.push(await this.#measure(workspace));
+        continue;
+      }
+      const { bytes } = await this.#measure(workspace);
+      const lastUsed = parseTime(status?.lastUsedTime) ?? clock.now();
+      candidates.push({ uid: metadata.uid, threshold, bytes, lastUsed });
+    }
+    const selected = storages.flatMap((storage) =>
+      selectEvictions({ ...storage, usedBytes: storage.usedBytes - totalBytes(leaving) }, candidates),
+    );
+    this.#expectsSpace = selected.length > 0 || leaving.length > 0;
+    return [...new Set(selected)].slice(0, maxEvictions);
+  }
+
+  /** Returns the measured workspaces that were removed after the given time, and forgets the earlier ones. */
+  #removedSince(time: number): Measurement[] {
+    const removed: Measurement[] = [];
+    for (const [uid, measurement] of this.#sizes) {
+      if (measurement.removedAt === undefined) continue;
+      if (measurement.removedAt < time) this.#sizes.delete(uid);
+      else removed.push(measurement);
+    }
+    return removed;
+  }
+
+  async #measure({ metadata, status }: PersistentWorkspace): Promise<Measurement> {
+    const { files, diskUsage } = this.#deps;
+    const lastUsedTime = status?.lastUsedTime;
+    const known = this.#sizes.get(metadata.uid);
+    if (known !== undefined && known.lastUsedTime === lastUsedTime) return known;
+    const { directory, reserved } = workspaceLayout(files.root, metadata.name);
+    let bytes = 0;
+    for (const path of [directory, reserved]) bytes += (await diskUsage?.(path)) ?? 0;
+    const measurement = { bytes, lastUsedTime };
+    if (this.#view.get(metadata.name)?.metadata.uid === metadata.uid) this.#sizes.set(metadata.uid, measurement);
+    return measurement;
+  }
+
+  async #publish(value: DiskReport): Promise<void> {
+    const { client, clock, self } = this.#deps;
+    const isDue = (value.pressure || value.evict.length > 0) && clock.monotonic() - this.#publishedAt > republishMs;
+    if (!isDue && jsonEqual(value, this.#published)) return;
+    // A write that fails may still have been stored.
+    this.#published = undefined;
+    const pod = { namespace: self.namespace, name: self.pod, uid: self.podUid };
+    await publish(client, pod, {
+      annotation: annotations.diskReport,
+      value,
+      labels: { [labels.runtime]: self.runtime },
+    });
+    this.#published = value;
+    this.#publishedAt = clock.monotonic();
+  }
+}
