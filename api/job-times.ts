@@ -5,7 +5,7 @@ import type { JobPhase, JobStatus, StepPhase, StepStatus } from "./kinds/workflo
 /** Anything else with a start and an end, such as a step, has no time in the queue. */
 export type JobTimes = Readonly<Pick<JobStatus, "startTime" | "completionTime" | "queuedSince" | "queuedMs">>;
 
-/** Returns how long the job's first step has waited behind other work, including a wait that has not ended. */
+/** Returns how long the job has waited behind other work, including a wait that has not ended. */
 export function queuedMsOf({ queuedMs = 0, queuedSince, completionTime }: JobTimes, now: number): number {
   const end = parseTime(completionTime) ?? now;
   return queuedMs + Math.max(0, end - (parseTime(queuedSince) ?? end));

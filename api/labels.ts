@@ -70,7 +70,10 @@ export const annotations = {
   concurrencyGroups: "workflows.kruntimes.io/concurrency-groups",
   /** On a Run in a group, how many Runs came before it in its sequence. The group's most advanced Run is scheduled first. */
   sequence: "kruntimes.io/sequence",
-  /** On a Run in a group, for how many seconds after its end its capacity stays booked for the next Run in its workspace. */
+  /**
+   * On a Run in a group, for how many seconds after its end its capacity stays booked for the next Run in its workspace. A Run
+   * without a workspace uses `0` to respect the handoffs of other Runs.
+   */
   handoffSeconds: "kruntimes.io/handoff-seconds",
   /** On a Runtime Pod, its logical capacity as JSON, e.g. `{"runs":2}`. */
   capacity: "kruntimes.io/capacity",

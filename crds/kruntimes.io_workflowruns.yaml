@@ -1419,11 +1419,11 @@ spec:
                         type: string
                         format: date-time
                       queuedSince:
-                        description: Time since which the job's first step has been waiting behind other work. The job's timeout is paused.
+                        description: Time since which the job has been waiting behind other work. The job's timeout is paused.
                         type: string
                         format: date-time
                       queuedMs:
-                        description: Milliseconds for which the job's first step waited behind other work, excluding the current wait. They do not count toward the job's timeout.
+                        description: Milliseconds for which the job waited behind other work, excluding the current wait. They do not count toward the job's timeout.
                         type: integer
                         format: int64
                         minimum: 0

@@ -327,12 +327,12 @@ export const JobStatus = Type.Object({
   ),
   startTime: Type.Optional(Time("Time at which the job started.")),
   queuedSince: Type.Optional(
-    Time("Time since which the job's first step has been waiting behind other work. The job's timeout is paused."),
+    Time("Time since which the job has been waiting behind other work. The job's timeout is paused."),
   ),
   queuedMs: Type.Optional(
     Type.Integer({
       description:
-        "Milliseconds for which the job's first step waited behind other work, excluding the current wait. They do not count toward the job's timeout.",
+        "Milliseconds for which the job waited behind other work, excluding the current wait. They do not count toward the job's timeout.",
       minimum: 0,
       format: "int64",
     }),

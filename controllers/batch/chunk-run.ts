@@ -72,6 +72,8 @@ export function buildChunk(
         annotations: {
           ...only(metadata.annotations ?? {}, annotations.submitter),
           [annotations.shareGroup]: metadata.annotations?.[annotations.shareGroup] || uid,
+          // The Batch of a job must not take the capacity that another job keeps between its steps.
+          ...(metadata.labels?.[labels.job] !== undefined && { [annotations.handoffSeconds]: "0" }),
           ...groupsAnnotation(inheritedGroups(metadata)),
         },
         ownerReferences: [{ apiVersion, kind: batches.kind, name, uid, controller: true }],

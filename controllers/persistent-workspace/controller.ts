@@ -211,7 +211,8 @@ export function createPersistentWorkspace(
     const pod = informers.pods
       .byIndex("owner", set?.metadata.uid ?? "")
       .find((one) => !isDeleting(one) && !hasEnded(one));
-    return { dedicated: { workspace, runtime, hasContainers, set, pod, refusal: refusals.get(uid) } };
+    const hasIsolatedPods = informers.replicaSets.byIndex("runtime", keyOf(runtime)).some(isIsolated);
+    return { dedicated: { workspace, runtime, hasContainers, hasIsolatedPods, set, pod, refusal: refusals.get(uid) } };
   }
 
   /** Reads the ReplicaSet's template, because the cached Pods have no containers or volumes. */

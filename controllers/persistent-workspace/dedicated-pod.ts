@@ -1,6 +1,5 @@
 /** Reports why the dedicated Pod of a workspace is not ready. */
 
-import { isTrue } from "#api/conditions.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { podContainers, servicePrefix } from "#api/pod-layout.ts";
@@ -30,6 +29,8 @@ export interface SeenPod {
   /** The ReplicaSet that is reserved for the workspace, and its Pod. */
   readonly set: ReplicaSet | undefined;
   readonly pod: Pod | undefined;
+  /** Whether the Runtime has any isolated Pod. Without one, the pool itself has a problem. */
+  readonly hasIsolatedPods?: boolean;
   /** The response with which the API server has rejected the ReplicaSet. */
   readonly refusal?: string | undefined;
 }
@@ -56,7 +57,7 @@ export function podProgress(seen: SeenPod, { now, hasPassed }: ReconcileTime): P
     return {
       problems: [],
       message: `waiting for an isolated Pod; ${limit}`,
-      isQueued: max > 0 && !isTrue(runtime.status?.conditions, "Degraded"),
+      isQueued: max > 0 && seen.hasIsolatedPods === true,
     };
   }
   const refusal = conditionOf(set.status?.conditions, "ReplicaFailure");

@@ -158,16 +158,33 @@ test.each([
   expect(cluster.podsOf("x-1")).toEqual([pod]);
 });
 
-test("a sequence continues on a Pod that is reserved for a large Run", () => {
+test("the Runs of a sequence do not count as overtaking a large Run", () => {
   const cluster = new Fixture(2, "a");
   cluster.setWorkspace("w", "a");
   cluster.add("large-1", { requests: { runs: 2 } });
   for (let step = 1; step <= 2 * maxOvertaken; step++) {
     cluster.add(`w-${step}`);
-    expect(cluster.podsOf(`w-${step}`)).toEqual(["a"]);
     cluster.finish(`w-${step}`);
   }
-  expect(cluster.engine.ledger.holding).toBe(1);
+  cluster.add("small-1");
+  expect(cluster.podsOf("small-1")).toEqual(["a?"]);
+});
+
+test("a sequence, and a Run that it may wait for, can use a Pod that is reserved for a large first Run", () => {
+  const cluster = new Fixture(2, "a");
+  cluster.setWorkspace("w", "a");
+  cluster.add("w-1");
+  cluster.add("large-1", { requests: { runs: 2 } });
+  for (let n = 0; n <= maxOvertaken; n++) {
+    cluster.runs.set(makeRun(`plain${n}`));
+    expect(cluster.podsOf(`plain${n}`)).toEqual(["a"]);
+    cluster.finish(`plain${n}`);
+  }
+  cluster.finish("w-1");
+  cluster.add("w-2");
+  cluster.add("small-1");
+  expect(cluster.podsOf("w-2", "small-1")).toEqual(["a", undefined]);
+  cluster.finish("w-2");
   cluster.elapse(10_000);
   expect(cluster.podsOf("large-1")).toEqual(["a?"]);
 });

@@ -155,7 +155,10 @@ export class Bookings {
     const first = { ...run, workspace: undefined, standing, acceptsOutdatedPod };
     if (this.#objects.workspace(workspaceKeyOf(run))?.spec.restoreFrom === undefined) return first;
     // An older agent would ignore `restoreFrom`, and create an empty directory.
-    return { ...first, usesStore: true, agentVersion: Math.max(run.agentVersion, agentVersions.savedWorkspaces) };
+    const agentVersion = Math.max(run.agentVersion, agentVersions.savedWorkspaces);
+    // A sequence that had to leave its Pod comes before new work of its priority.
+    const priority = run.group === "" ? run.priority : run.priority + 0.5;
+    return { ...first, usesStore: true, agentVersion, priority };
   }
 
   #rebook(key: string, { booking: old }: BookingPlan, { booking }: BookingPlan): void {

@@ -271,7 +271,8 @@ export class Engine implements Waker {
       return undefined;
     }
     this.#busy.add(run.uid);
-    this.#queue.notePlaced(entry, key, maxOvertaken);
+    // A Run that uses its own booking overtakes no other Run, and has already had its turn.
+    if (entry.run.standing !== "booked") this.#queue.notePlaced(entry, key, maxOvertaken);
     this.#unqueue(run.uid);
     if (entry.run.standing === "first") {
       this.#bookings.assume(run, view.uid);

@@ -21,6 +21,7 @@ export interface Booking {
 const respectedBookings: Readonly<Record<Standing | "ordinary", readonly Booking["kind"][]>> = {
   first: ["nominated", "handedOff", "awaited"],
   returning: ["nominated", "handedOff"],
+  yielding: ["nominated", "handedOff"],
   ordinary: ["nominated"],
   booked: [],
 };
@@ -100,8 +101,13 @@ export function canUse(slot: Slot, run: Workload): boolean {
   if (!fits(slot, run)) return false;
   // The reservation waits for the bookings to end, so their Runs must not wait for the reservation.
   if (run.standing === "booked" || run.standing === "returning") return true;
-  return heldFor === undefined || heldFor.uid === run.uid || outranks(run, heldFor);
+  if (heldFor === undefined || heldFor.uid === run.uid || outranks(run, heldFor)) return true;
+  // The reservation waits for the sequence, which may be waiting for this Run.
+  return run.standing === undefined && heldFor.standing === "first" && hasSequence(slot);
 }
+
+const hasSequence = ({ bookings, runs }: Slot): boolean =>
+  bookings.size > 0 || runs.values().some(({ workspace, group }) => workspace !== undefined && group !== "");
 
 /**
  * Returns the largest used or booked share of any resource, from 0 to 1, or above 1 if the Pod is overcommitted. With `extra`, includes

@@ -23,12 +23,13 @@ export interface Affinity {
 }
 
 /**
- * How the next Run of a workspace relates to the capacity that is booked on Pods (see `bookings.ts`):
+ * How a Run relates to the capacity that is booked on Pods (see `bookings.ts`):
  * - `first`: it chooses the Pod of its workspace, and needs capacity that is not booked
  * - `returning`: its sequence gave up its capacity, and is ahead of first Runs on the workspace's Pod
  * - `booked`: capacity is booked for it
+ * - `yielding`: it has no workspace, but does not start between the Runs of a sequence
  */
-export type Standing = "first" | "returning" | "booked";
+export type Standing = "first" | "returning" | "booked" | "yielding";
 
 /** The properties of a Run that scheduling depends on, apart from its status. */
 export interface Workload {
@@ -48,7 +49,7 @@ export interface Workload {
   readonly interactive: boolean;
   /** The workspace that ties the Run to a Pod. It is undefined while the Run's standing is `first`. */
   readonly workspace: string | undefined;
-  /** Set only in the queue. */
+  /** Absent for an ordinary Run. A Run with a workspace has a standing only in the queue. */
   readonly standing?: Standing;
   /** Set on a first Run that has waited too long for an up-to-date Pod. */
   readonly acceptsOutdatedPod?: boolean;
@@ -109,6 +110,7 @@ export function workloadOf(run: Run, arrival: number): Workload {
     submitter: run.metadata.annotations?.[annotations.submitter] ?? "",
     group,
     sequence: group === "" ? 0 : Number(sequence) || 0,
+    ...(isYielding(run) && { standing: "yielding" }),
     handoffMs: group === "" ? 0 : handoffMsOf(run),
     createdAt: parseTime(creationTimestamp) ?? 0,
     arrival,
@@ -119,6 +121,9 @@ export function workloadOf(run: Run, arrival: number): Workload {
     agentVersion: requiredAgentVersion(run),
   };
 }
+
+const isYielding = ({ metadata, spec }: Run): boolean =>
+  spec.workspace === undefined && metadata.annotations?.[annotations.handoffSeconds] !== undefined;
 
 const maxHandoffSeconds = 60;
 

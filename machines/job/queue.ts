@@ -1,11 +1,11 @@
-/** Pauses the timeout of a job while its first step waits behind other work. */
+/** Pauses the timeout of a job while it waits behind other work: before its first step, after a gate, or in a move. */
 import { parseTime, timestamp } from "#util/time.ts";
 import { write } from "../lib/write.ts";
 import { facts } from "../work/start.ts";
 import type { JobFields } from "./status.ts";
 
 export interface QueueFacts {
-  /** What the job's first step is waiting for. It is `Nothing` once that step has a Pod or has ended. */
+  /** What the job is waiting for. It is `Nothing` once its step has a Pod or has ended. */
   readonly waitsFor: "OtherWork" | "Runtime" | "LargerPod" | "PodStart" | "Nothing";
   /** Since when that has been the case, in milliseconds since the epoch. */
   readonly since: number;
@@ -17,10 +17,10 @@ type GuardArgs = { readonly context: { readonly status: JobFields } };
 export const pausesTimeout = ({ waitsFor }: QueueFacts): boolean => waitsFor === "OtherWork";
 
 export const queueTimeGuards = {
-  /** The first step has started waiting behind other work. A missing Runtime, an impossible request or a Pod's start does not count. */
+  /** The job has started waiting behind other work. A missing Runtime, an impossible request or a Pod's start does not count. */
   joinedQueue: ({ context }: GuardArgs, queue: QueueFacts) =>
     pausesTimeout(queue) && context.status.queuedSince === undefined,
-  /** The first step is no longer waiting behind other work. */
+  /** The job is no longer waiting behind other work. */
   leftQueue: ({ context }: GuardArgs, queue: QueueFacts) =>
     !pausesTimeout(queue) && context.status.queuedSince !== undefined,
 };
@@ -37,7 +37,8 @@ function leaveQueue({ queuedSince, queuedMs = 0, ...fields }: JobFields, { since
 export const joinsQueue = {
   guard: { type: "joinedQueue", params: facts<QueueFacts> },
   actions: write(joinQueue),
-  description: "The first step waits for a Pod with free capacity. The job's timeout is paused.",
+  description:
+    "The job waits for free capacity before its first step, after a gate, or in a move. Its timeout is paused.",
   meta: { writer: "controller" },
 } as const;
 

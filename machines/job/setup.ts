@@ -34,7 +34,7 @@ export type JobEvent =
   | { type: "DUE"; now: number }
   /** The steps as their statecharts left them, and the artifacts of the child Runs that succeeded since the last event. */
   | { type: "STEPS"; steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }
-  /** What the first step is waiting for. */
+  /** What the job is waiting for, if it has no capacity on a Pod. */
   | ({ type: "QUEUE_SEEN" } & QueueFacts)
   | ChainEvent
   | MoveEvent

@@ -331,6 +331,17 @@ const workspaceCases: Record<string, RuleCase> = {
     old: { spec: { runtime: "bash" } },
     refused: by("spec.runtime", immutable),
   },
+  "another binding mode later": {
+    kind: "PersistentWorkspace",
+    spec: { runtime: "bash", bindingMode: "WaitForFirstRun" },
+    old: { spec: { runtime: "bash" } },
+    refused: by("spec.bindingMode", immutable),
+  },
+  "a dedicated Pod that waits for the first Run": {
+    kind: "PersistentWorkspace",
+    spec: { runtime: "bash", mode: "DedicatedPod", bindingMode: "WaitForFirstRun" },
+    refused: by("spec.bindingMode", /requires the mode RuntimePodLocal/),
+  },
   "a restore into an existing workspace": {
     kind: "PersistentWorkspace",
     spec: { runtime: "bash", restoreFrom: { name: "old", archive: `a@sha256:${"0".repeat(64)}` } },

@@ -100,29 +100,25 @@ test("each of many parallel jobs gets another job's artifact on any Pod", async 
     ]),
   );
   const pods = new Set<string | undefined>();
-  // A job's Pod is chosen by the hash of a UID, so all six jobs get the same Pod once in 32 times.
-  for (let round = 0; round < 8 && pods.size < 2; round++) {
-    pods.clear();
-    await cluster.create(
-      workflowRuns,
-      workflowRun(`fan-${round}`, {
-        make: {
-          "runs-on": "bash",
-          steps: [
-            step(
-              "write",
-              'mkdir "$KRUNTIME_ARTIFACTS_DIR/tree" && cd "$KRUNTIME_ARTIFACTS_DIR/tree" && echo payload > data && echo x > tool && chmod +x tool',
-            ),
-          ],
-        },
-        ...consumers,
-      }),
-    );
-    const ended = await cluster.workflowFinished(`fan-${round}`);
-    expect(ended.status).toMatchObject({ phase: "Succeeded", progress: "7/7" });
-    for (const job of Object.keys(consumers))
-      pods.add((await cluster.get(runs, firstRun(ended, job))).status?.assignedPod);
-  }
+  await cluster.create(
+    workflowRuns,
+    workflowRun("fan", {
+      make: {
+        "runs-on": "bash",
+        steps: [
+          step(
+            "write",
+            'mkdir "$KRUNTIME_ARTIFACTS_DIR/tree" && cd "$KRUNTIME_ARTIFACTS_DIR/tree" && echo payload > data && echo x > tool && chmod +x tool',
+          ),
+        ],
+      },
+      ...consumers,
+    }),
+  );
+  const ended = await cluster.workflowFinished("fan");
+  expect(ended.status).toMatchObject({ phase: "Succeeded", progress: "7/7" });
+  for (const job of Object.keys(consumers))
+    pods.add((await cluster.get(runs, firstRun(ended, job))).status?.assignedPod);
   expect(pods.size).toBe(2);
 });
 

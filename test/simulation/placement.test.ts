@@ -3,6 +3,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import { actions, persistentWorkspaces, runs, workflowActions, workflowRuns } from "#api/resources.ts";
+import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { calmWorld } from "./calm-world.ts";
 import { Dice } from "./dice.ts";
 import { placementRules } from "./guarantees/placement.ts";
@@ -136,6 +137,41 @@ test.each<[string, Partial<RuntimeSpec>, JobSpec]>([
   await calm.start("ci", { a: times(8, { ...spec, timeout: "20s" }) });
   await calm.elapse(90_000);
   expect(calm.status("ci")?.phase).toBe("Succeeded");
+});
+
+test("waiting for the job's slot after a gate does not use up the timeout", async () => {
+  using calm = await cluster(pool(1, 1));
+  await calm.start("gated", { a: { ...job(), timeout: "10s", steps: [script(1), { suspend: {} }, script(1)] } });
+  await calm.start("long", { b: job(40) });
+  await calm.ask("Resume", "gated");
+  await calm.elapse(45_000);
+  expect(calm.status("gated")?.phase).toBe("Succeeded");
+});
+
+test("a job that has to move goes before new jobs, and its wait does not use up the timeout", async () => {
+  const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "store" } } as const;
+  using calm = await cluster({ ...pool(2, 1), artifactStore, saveWorkspaces: true }, 200_000);
+  await calm.world.user.of(persistentVolumeClaims).create({
+    metadata: { name: "store", namespace },
+    spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
+  });
+  await calm.elapse(210_000);
+  await calm.start("moved", { a: { ...job(8, 1), timeout: "25s" } });
+  const [name = ""] = calm.busyPods();
+  await calm.start("long", { b: job(60) });
+  await calm.start("new", { c: job(1) });
+  await calm.world.user.of(pods).delete({ name, namespace });
+  await calm.elapse(70_000);
+  expect(calm.started).toEqual(["a", "b", "a", "c"]);
+  expect(calm.status("moved")?.phase).toBe("Succeeded");
+});
+
+test("a job with a Batch does not start between the steps of another job", async () => {
+  using calm = await cluster(pool(1, 1));
+  await calm.start("steps", { a: job(3, 1) });
+  await calm.start("items", { b: { "runs-on": "bash", batch: { run: "true", completions: 1 } } });
+  await calm.elapse(2000);
+  expect(calm.started.slice(0, 3)).toEqual(["a", "a", undefined]);
 });
 
 test("a job that has waited gets its whole timeout, and no more", async () => {

@@ -37,7 +37,7 @@ export type Report =
  */
 function delayOf({ reason, hopeless, interactive, isFirst }: WaitState, written: Written): number {
   if (reason === "NoReadyPods") return 5000;
-  const isUrgent = hopeless || interactive || (isFirst && written.reason === "NoReadyPods");
+  const isUrgent = hopeless || interactive || (isFirst && written.reason !== undefined);
   return reason === "InsufficientCapacity" && !isUrgent ? 30_000 : 200;
 }
 

@@ -77,7 +77,8 @@ function waitsForFullPool(context: RunContext, run: Run): boolean {
   return (run.status?.reason ?? "InsufficientCapacity") === "InsufficientCapacity";
 }
 
-function isUnplaced(context: RunContext, run: Run): boolean {
+/** Whether the Run chooses the Pod of its job. */
+export function isUnplaced(context: RunContext, run: Run): boolean {
   const workspace = workspaceOf(context, run);
   return workspace !== undefined && awaitsFirstRun(workspace);
 }

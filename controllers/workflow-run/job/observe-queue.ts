@@ -1,4 +1,4 @@
-/** Reports what the first step of a job is waiting for. */
+/** Reports what a job is waiting for while it has no capacity on a Pod. */
 import { deadlineOf } from "#api/job-times.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
@@ -12,30 +12,50 @@ import { keptFiles } from "#workflows/child-workspace.ts";
 import { recordChildAfterMs } from "../children/observe.ts";
 import { firstSeen, ifOwned } from "../run/context.ts";
 import type { StepContext } from "../step/context.ts";
+import { isUnplaced } from "./backlog.ts";
 import { type JobContext, jobTimeoutMs, storedJob } from "./context.ts";
 
 export function observeQueue(context: JobContext, job: JobFields): QueueFacts | undefined {
   const { now } = context;
-  const step = firstStepOf(job);
-  const run = step && ifOwned(context.runs.get(step.runName ?? ""));
-  if (step === undefined || run === undefined || !isActive(step) || (run.status?.attempt ?? 0) > 0) {
-    if (job.queuedSince === undefined) return undefined;
-    // The start time comes from the clock of another node, which may be ahead.
-    return { waitsFor: "Nothing", since: Math.min(now, parseTime(run?.status?.startTime) ?? now) };
+  const step = stepWithoutCapacity(context, job);
+  const run = runOf(context, step);
+  const queuedSince = parseTime(job.queuedSince);
+  if (step === undefined || run === undefined || !isActive(step) || hasHadPod(context, run)) {
+    if (queuedSince === undefined) return undefined;
+    // The start time comes from the clock of another node.
+    const start = parseTime(run?.status?.startTime) ?? now;
+    return { waitsFor: "Nothing", since: start > queuedSince ? Math.min(now, start) : now };
   }
-  if (job.queuedSince !== undefined) return { waitsFor: waitOf(context, run), since: now };
+  if (queuedSince !== undefined) return { waitsFor: waitOf(context, run), since: now };
   // A short wait is not worth a status write, so the wait is recorded together with the existence of the Run.
   const isUrgent = context.hasPassed(deadlineOf(job, jobTimeoutMs(context)));
   if (step.startTime === undefined && !isUrgent) return undefined;
-  const wasRecorded = job.queuedMs !== undefined || firstStepOf(storedJob(context) ?? {})?.startTime !== undefined;
-  return { waitsFor: waitOf(context, run), since: wasRecorded ? now : createdAt(context, run) };
+  const stored = stepsOfAttempt(storedJob(context) ?? {}).find(({ runName }) => runName === step.runName);
+  return { waitsFor: waitOf(context, run), since: stored?.startTime === undefined ? createdAt(context, run) : now };
 }
+
+/**
+ * Returns the latest step that had to queue for capacity, because it was the first step, followed a gate, or moves the job. Any
+ * other step can only wait for a standalone Run, which the job itself may have left running.
+ */
+function stepWithoutCapacity(context: JobContext, job: JobFields): StepStatus | undefined {
+  const steps = stepsOfAttempt(job);
+  const current = runOf(context, steps.at(-1));
+  if (current !== undefined && isUnplaced(context, current)) return steps.at(-1);
+  return steps.findLast((step, index) => step.runName !== undefined && steps[index - 1]?.runName === undefined);
+}
+
+const runOf = ({ runs }: JobContext, step: StepStatus | undefined): Run | undefined =>
+  ifOwned(runs.get(step?.runName ?? ""));
+
+const hasHadPod = (context: JobContext, run: Run): boolean =>
+  run.status?.phase === "Running" || ((run.status?.attempt ?? 0) > 0 && !isUnplaced(context, run));
 
 /** Returns when a step that uses an Action times out. Its timeout pauses with the job's timeout if it contains the first step. */
 export function actionDeadline(context: StepContext): number | undefined {
   const { step, stepStatus, jobStatus } = context;
   if (step.timeoutMs === undefined) return undefined;
-  const first = firstStepOf(jobStatus)?.runName;
+  const first = stepsOfAttempt(jobStatus).find(({ runName }) => runName !== undefined)?.runName;
   const containsFirst = first !== undefined && stepStatus.steps?.some(({ runName }) => runName === first);
   if (!containsFirst || stepStatus.startTime === undefined) return deadlineOf(stepStatus, step.timeoutMs);
   // Steps advance before their job, which may be about to record the wait.
@@ -44,13 +64,13 @@ export function actionDeadline(context: StepContext): number | undefined {
   return deadlineOf({ ...jobStatus, startTime: stepStatus.startTime }, step.timeoutMs);
 }
 
-/** Returns the first step that has a Run in this attempt. The steps that a Retry has kept ended before the attempt began. */
-function firstStepOf(job: JobFields): StepStatus | undefined {
+/** Returns the scripts and gates that have begun in this attempt. The steps that a Retry has kept ended before it. */
+function stepsOfAttempt(job: JobFields): StepStatus[] {
   const start = keptFiles(job) === undefined ? 0 : (parseTime(job.startTime) ?? 0);
-  return job.steps
-    ?.values()
+  return (job.steps ?? [])
     .flatMap((step) => step.steps ?? [step])
-    .find(({ runName, completionTime }) => runName !== undefined && (parseTime(completionTime) ?? start) >= start);
+    .filter(({ runName, startTime }) => runName !== undefined || startTime !== undefined)
+    .filter(({ completionTime }) => start === 0 || (parseTime(completionTime) ?? start) >= start);
 }
 
 /** `creationTimestamp` has only whole seconds, and this process may have started long after the Run was created. */
@@ -65,7 +85,7 @@ function waitOf(context: JobContext, { spec, status }: Run): QueueFacts["waitsFo
   if (runtime === undefined) return "Runtime";
   if (whyNeverFits(spec, runtime) !== undefined) return "LargerPod";
   // The Run keeps returning from a Pod that does not claim it.
-  if ((status?.assignmentEpoch ?? 0) > 1) return "PodStart";
+  if ((status?.assignmentEpoch ?? 0) > (status?.attempt ?? 0) + 1) return "PodStart";
   const workspace = ifOwned(context.workspaces.get(spec.workspace?.name ?? ""));
   if (workspace !== undefined && isDedicated(workspace))
     return workspace.status?.reason === "InsufficientCapacity" ? "OtherWork" : "PodStart";

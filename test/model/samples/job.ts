@@ -119,8 +119,8 @@ export const jobWalk: Walk = {
       value,
       continued,
       pauseTime !== undefined,
-      // Only the first step can wait in the queue.
-      context.status.queuedSince !== undefined && steps?.[0]?.completionTime === undefined,
+      // No other guard reads the wait, so a few statuses with a wait are enough.
+      context.status.queuedSince !== undefined && steps?.[0]?.completionTime === undefined && !collision && !artifacts,
       value === "Queued" && attempt > (opened?.attempt ?? 1),
       steps?.map((each) => [each.phase, each.continued]),
       value === "Stopping" ? reason : undefined,

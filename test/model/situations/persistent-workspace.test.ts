@@ -219,7 +219,7 @@ testObservers("persistent-workspace", {
       { BIND: false },
     ),
     "the pool has no dedicated Pod left": dedicated(
-      { set: undefined },
+      { set: undefined, hasIsolatedPods: true },
       noPod("InsufficientCapacity", "waiting for an isolated Pod; Runtime bash allows 3 in isolatedPods.max"),
     ),
     "its dedicated Pod is being created": dedicated({}, starting),

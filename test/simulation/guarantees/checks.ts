@@ -12,7 +12,7 @@ export const guaranteeChecks = {
   "skipped work never started": 2,
   "a timeout does not fire early": 3,
   "a timeout does not fire late": 3,
-  "a timeout pauses only before the first step": 3,
+  "a timeout pauses only while no step runs": 3,
   "a step's Run has the step's timeout": 3,
   "cleanup steps run": 3,
   "the cleanup steps of an Action run": 3,

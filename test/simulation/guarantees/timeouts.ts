@@ -115,16 +115,18 @@ export function timeoutRules(world: World): Rule {
     world.check("a timeout does not fire late", lateMs <= toleranceMs, subject, `${lateMs} ms late`);
   }
 
-  /** The recorded wait must fit between the start of the job and the start of its first script. */
+  /** The recorded waits must fit into the time in which the job ran no script. */
   function checkPause(job: JobView): void {
-    const { startTime, queuedSince, queuedMs } = job.status;
-    if (queuedSince === undefined && queuedMs === undefined) return;
-    const step = firstScriptOf(world, job)?.status;
-    const hasStarted = step?.exitCode !== undefined;
-    const end = hasStarted ? parseTime(step.startTime) : world.clock.now();
-    const possibleMs = (end ?? 0) - (parseTime(startTime) ?? 0) + toleranceMs;
-    const holds = (queuedMs ?? 0) <= possibleMs && !(hasEnded(step?.phase) && queuedSince !== undefined);
-    world.check("a timeout pauses only before the first step", holds, job.subject, `${queuedMs} ms, ${queuedSince}`);
+    const { startTime = "", queuedSince, queuedMs = 0 } = job.status;
+    if (queuedSince === undefined && queuedMs === 0) return;
+    const steps = allStepsOf(world, job).map(({ status }) => status);
+    const runningMs = steps
+      .filter((step) => step.exitCode !== undefined && (step.startTime ?? "") > startTime)
+      .reduce((sum, step) => sum + Number(parseTime(step.completionTime)) - Number(parseTime(step.startTime)), 0);
+    const idleMs = world.clock.now() - Number(parseTime(startTime)) - runningMs;
+    const hasOpenScript = steps.some(({ runName, phase }) => runName !== undefined && !hasEnded(phase));
+    const holds = queuedMs <= idleMs + toleranceMs && (queuedSince === undefined || hasOpenScript);
+    world.check("a timeout pauses only while no step runs", holds, job.subject, `${queuedMs} ms, ${queuedSince}`);
   }
 
   return {
