@@ -66,8 +66,8 @@ const failures = {
     "Check the Pod's node, and set a retryPolicy.",
   ],
   OutputsInvalid: [
-    "The outputs file could not be parsed, or an output contains the value of a Secret.",
-    "Fix the line or output that is mentioned in the status message. Write outputs as KEY=VALUE lines in UTF-8.",
+    "The outputs or a step's exported variables are malformed, a line break in a value would add an entry to them, or an output contains the value of a Secret.",
+    "Fix the line or output that is mentioned in the status message. Write KEY=VALUE lines in UTF-8, and use KEY<<DELIMITER for a value with several lines.",
   ],
   OutputsTooLarge: [
     "The outputs exceed a size limit.",

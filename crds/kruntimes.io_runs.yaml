@@ -273,6 +273,9 @@ spec:
                               items:
                                 type: string
                                 maxLength: 256
+                            strict:
+                              description: If true, a malformed entry in `$KRUNTIME_ENV` or `$KRUNTIME_PATH` fails this Run. Otherwise, the entry is ignored with a warning in the log.
+                              type: boolean
                             maskOutputs:
                               description: If true, a Secret's value in an output is replaced with `***`, instead of failing the Run.
                               type: boolean

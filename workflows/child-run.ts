@@ -7,6 +7,7 @@ import { runs } from "#api/resources.ts";
 import type { CannotStartReason } from "#machines/step/status.ts";
 import { formatDuration } from "#util/duration.ts";
 import { childMeta, shareAnnotations } from "./child-meta.ts";
+import { embeddedValues } from "./embedded-values.ts";
 import { type Env, scriptVariables } from "./env.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { formatErrors } from "./field-error.ts";
@@ -39,6 +40,10 @@ export interface ChildRunInput {
   readonly language: Language | undefined;
   /** The values available to the step's expressions. */
   readonly values: ContextValues;
+  /** Returns the values from which the inputs of an Action or a called Workflow were computed. */
+  readonly outerValues?: () => readonly ContextValues[];
+  /** Whether a later step depends on the variables that this step exports. */
+  readonly hasDependentStep?: boolean;
   readonly env: Env;
   /** For a step of an Action, the names of the variables that the calling step sets. */
   readonly ownAbove?: Iterable<string> | undefined;
@@ -68,13 +73,18 @@ export function childRun(input: ChildRunInput): ChildRunResult {
   if (!environment.ok) {
     return { ok: false, reason: "ExpressionFailed", message: `step "${step.name}": ${environment.message}` };
   }
-  const { variables } = environment;
+  const embedded = embeddedValues(environment.variables, () => [values, ...(input.outerValues?.() ?? [])]);
+  const variables = [...environment.variables, ...embedded];
   const inputs = input.artifactInputs ?? [];
   const directory = written && evaluateTemplate(written, values);
   if (directory?.ok === false)
     return { ok: false, reason: "ExpressionFailed", message: `working-directory: ${directory.message}` };
   const ownEnv = [...(input.ownAbove ?? []), ...step.env.keys()];
-  const shared = { maskedSecret: workflowSecrets, ...(ownEnv.length > 0 && { ownEnv }) };
+  const shared = {
+    maskedSecret: workflowSecrets,
+    ...(ownEnv.length > 0 && { ownEnv }),
+    ...(input.hasDependentStep && { strict: true }),
+  };
   const { source } = compiled.script;
   const importsModules = language === "python" && text.text.includes("import");
   const run = stepRun(input, {

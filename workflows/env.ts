@@ -7,7 +7,7 @@ import { limits } from "./expressions/limits.ts";
 import { SecretReference } from "./expressions/secrets.ts";
 import type { EnvPlan } from "./plan.ts";
 import type { Script } from "./script/compile-script.ts";
-import { checkValue } from "./script/shell-values.ts";
+import { checkIndirectUse, checkValue } from "./script/shell-values.ts";
 import { encodeWords, splitWords } from "./script/words.ts";
 
 /** Variables by name. */
@@ -92,7 +92,9 @@ export function scriptVariables(
     if (!encoded.ok) return { ok: false, message: `${what}: ${encoded.message}` };
     const split = words === undefined ? undefined : splitWords(result.value);
     const parts = typeof split === "object" ? split.words : [result.value];
-    const danger = sites.map((site) => checkValue(site, parts)).find((found) => found !== undefined);
+    const danger = sites
+      .map((site) => checkValue(site, parts) ?? checkIndirectUse(site, parts.join(" "), script.text))
+      .find((found) => found !== undefined);
     if (danger !== undefined) return { ok: false, message: `${what}: ${danger.message}. ${danger.advice}` };
     const error = add(name, encoded.value, what);
     if (error !== undefined) return { ok: false, message: error };

@@ -78,6 +78,12 @@ export const Mode = Type.Object(
                     maxItems: 512,
                   }),
                 ),
+                strict: Type.Optional(
+                  Type.Boolean({
+                    description:
+                      "If true, a malformed entry in `$KRUNTIME_ENV` or `$KRUNTIME_PATH` fails this Run. Otherwise, the entry is ignored with a warning in the log.",
+                  }),
+                ),
                 maskOutputs: Type.Optional(
                   Type.Boolean({
                     description:

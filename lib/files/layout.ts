@@ -23,6 +23,8 @@ export interface WorkspaceLayout {
   /** KRUNTIME_ENV and KRUNTIME_PATH of the steps of a job. */
   readonly env: string;
   readonly path: string;
+  /** The values that the latest step received, which must not add entries to those two files. */
+  readonly lastWriter: string;
   /** HOME of every Run in it, so that steps of a job share caches and tool settings. */
   readonly home: string;
   /** TMPDIR of the steps of a job. It can hold credentials, so it is outside the two directories that are saved. */
@@ -85,6 +87,7 @@ export function workspaceLayout(root: string, name: string): WorkspaceLayout {
     staged: `${reserved}/staged`,
     env: `${reserved}/env`,
     path: `${reserved}/path`,
+    lastWriter: `${reserved}/last-writer`,
     masks: `${reserved}/masks`,
     home: `${reserved}/home`,
     // The name can be too long for the path of a Unix socket.

@@ -35,7 +35,9 @@ export const succeedWithArtifacts: Update<"UPLOADED"> = ({ outputs = {} }, { art
 });
 
 /** The program succeeded, but its results are invalid. */
-export const failToCollect: Update<"FAILED"> = (_, event) => ({ outcome: { ...failure(event), exitCode: 0 } });
+export const failToCollect: Update<"FAILED"> = (_, event) => ({
+  outcome: { ...failure(event), exitCode: 0, ...(event.outputs && { outputs: event.outputs }) },
+});
 export const failToUpload: Update<"FAILED"> = ({ outputs = {} }, event) => ({
   outcome: withOutputs({ ...failure(event), exitCode: 0 }, outputs),
 });

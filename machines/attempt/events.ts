@@ -29,7 +29,7 @@ export type AttemptEvent =
   | { type: "COLLECTED"; outputs: Record<string, string>; artifacts: number }
   | { type: "UPLOADED"; artifactRefs: ArtifactRef[] }
   /** The current effect failed, or the executor lost track of the attempt (AttemptLost). */
-  | { type: "FAILED"; reason: RunFailureReason; message: string }
+  | { type: "FAILED"; reason: RunFailureReason; message: string; outputs?: Record<string, string> }
   /** startTime + spec.timeout has passed. */
   | { type: "TIMEOUT"; message: string }
   /** Termination of the Run was requested. */

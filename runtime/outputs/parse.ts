@@ -8,6 +8,7 @@
  * - Blank lines are skipped. There are no comments or escapes. If a key appears several times, the last value wins.
  * - The file is UTF-8. A leading byte order mark is skipped.
  */
+import { type EntryLines, findInjection, injectionAdvice } from "#workflows/script/injected-entries.ts";
 
 export const outputLimits = {
   keys: 64,
@@ -29,7 +30,7 @@ export type ParsedOutputs =
       readonly message: string;
     };
 
-type Limits = Readonly<Record<"keys" | "valueBytes" | "totalBytes", number>>;
+type Limits = Readonly<Record<"keys" | "valueBytes", number>>;
 type Shorten = (text: string) => string;
 type Refusal = ParsedOutputs & { readonly ok: false };
 
@@ -37,52 +38,76 @@ type Refusal = ParsedOutputs & { readonly ok: false };
  * Parses the contents of the file `KRUNTIME_OUTPUTS`. The caller passes at most {@link outputReadBytes} bytes.
  *
  * @param mask applied to quoted text before it is truncated, because a truncated secret could not be recognized
+ * @param values the values that the program received, whose line breaks must not add entries
  */
 export function parseOutputs(
   file: Uint8Array,
   mask: (text: string) => string = (text) => text,
-  limits: Limits = outputLimits,
+  values: readonly string[] = [],
 ): ParsedOutputs {
-  const shorten = (text: string) => shortened(mask(text));
-  if (file.length > limits.totalBytes) {
-    return tooLarge(lineAt(file, limits.totalBytes), `the file exceeds ${limits.totalBytes} bytes`);
-  }
+  const { totalBytes } = outputLimits;
+  if (file.length > totalBytes) return tooLarge(lineAt(file, totalBytes), `the file exceeds ${totalBytes} bytes`);
   const lines = decodeLines(file);
   if (!Array.isArray(lines)) return lines;
 
-  const outputs = new Map<string, string>();
-  for (let index = 0; index < lines.length; ) {
-    const number = index + 1;
-    const line = withoutReturn(lines[index++] ?? "");
-    if (line.trim() === "") continue;
-
-    const equals = line.indexOf("=");
-    const block = line.indexOf("<<");
-    if (equals < 0 && block < 0) {
-      return invalid(number, `"${shorten(line)}" is neither KEY=VALUE nor KEY<<DELIMITER`);
-    }
-    let value: string;
-    const isBlock = block >= 0 && (equals < 0 || block < equals);
-    const key = line.slice(0, isBlock ? block : equals);
-    if (isBlock) {
-      const delimiter = line.slice(block + 2);
-      if (delimiter === "") return invalid(number, `the delimiter after "${shorten(key)}<<" is missing`);
-      const end = findDelimiter(lines, index, delimiter);
-      if (end < 0)
-        return invalid(number, `the closing delimiter "${shorten(delimiter)}" was not found on a separate line`);
-      value = lines.slice(index, end).join("\n");
-      index = end + 1;
-    } else {
-      value = line.slice(equals + 1);
-    }
-    const refusal = checkKey(number, key, shorten) ?? checkValue(number, key, value, limits);
-    if (refusal !== undefined) return refusal;
-    outputs.set(key, value);
-    if (outputs.size > limits.keys) {
-      return tooLarge(number, `the key "${shorten(key)}" exceeds the limit of ${limits.keys} keys`);
-    }
+  const entries: ScannedEntry[] = [];
+  for (const entry of scanEntries(lines, (text) => shortened(mask(text)), outputLimits)) {
+    if (entry.refusal !== undefined) return entry.refusal;
+    entries.push(entry);
   }
-  return { ok: true, outputs: Object.fromEntries(outputs) };
+  const injectedAt = findInjection(lines, entries, values);
+  if (injectedAt !== undefined)
+    return invalid(
+      injectedAt + 1,
+      `a line break in a value would add an entry to $KRUNTIME_OUTPUTS. ${injectionAdvice}`,
+    );
+  return { ok: true, outputs: Object.fromEntries(entries.map(({ key, value }) => [key, value])) };
+}
+
+export interface ScannedEntry extends EntryLines {
+  readonly key: string;
+  readonly value: string;
+  /** Set for a single line without a valid key. */
+  readonly isStray?: boolean;
+  readonly refusal?: Refusal | undefined;
+}
+
+/** Yields the entries of a file, and continues after an invalid entry. */
+export function* scanEntries(lines: readonly string[], shorten: Shorten, limits: Limits): Generator<ScannedEntry> {
+  const keys = new Set<string>();
+  for (let index = 0; index < lines.length; index++) {
+    if (lines[index]?.trim() === "") continue;
+    const entry = entryAt(lines, index, shorten);
+    const { key, value } = entry;
+    let refusal = entry.refusal ?? checkValue(index + 1, key, value, limits);
+    if (keys.size === limits.keys && !keys.has(key))
+      refusal ??= tooLarge(index + 1, `the key "${shorten(key)}" exceeds the limit of ${limits.keys} keys`);
+    if (refusal === undefined) keys.add(key);
+    yield { ...entry, refusal };
+    index = entry.last;
+  }
+}
+
+function entryAt(lines: readonly string[], first: number, shorten: Shorten): ScannedEntry {
+  const number = first + 1;
+  const line = withoutReturn(lines[first] ?? "");
+  const stray = (refusal: Refusal) => ({ first, last: first, key: "", value: "", isStray: true, refusal });
+  const operator = /=|<</.exec(line);
+  if (operator === null) return stray(invalid(number, `"${shorten(line)}" is neither KEY=VALUE nor KEY<<DELIMITER`));
+
+  const key = line.slice(0, operator.index);
+  const rest = line.slice(operator.index + operator[0].length);
+  const refusal = checkKey(number, key, shorten);
+  if (operator[0] === "=") return refusal ? stray(refusal) : { first, last: first, key, value: rest };
+
+  const last = rest === "" ? -1 : findDelimiter(lines, first + 1, rest);
+  if (last >= 0) return { first, last, key, value: lines.slice(first + 1, last).join("\n"), refusal };
+  const problem =
+    rest === ""
+      ? `the delimiter after "${shorten(key)}<<" is missing`
+      : `the closing delimiter "${shorten(rest)}" was not found on a separate line`;
+  // The remaining lines were meant as a value, so they must not become entries.
+  return { first, last: lines.length - 1, key, value: "", refusal: invalid(number, problem) };
 }
 
 function findDelimiter(lines: readonly string[], from: number, delimiter: string): number {

@@ -72,7 +72,7 @@ test("values from a Run with `shared` reach only later Runs with `shared`, whose
   await world.createWorkspace("ws");
   world.start();
   const plain = { workspace: { name: "ws" }, env: ["A", "B"].map((name) => ({ name, value: "own" })) };
-  const shared = { ...plain, mode: { task: { shared: { ownEnv: ["B"] } } } };
+  const shared = { ...plain, mode: { task: { shared: { ownEnv: ["B"], strict: true } } } };
   for (const [name, spec] of Object.entries({ first: shared, plain, second: shared, last: shared })) {
     await assigned(name, spec);
     await world.untilOver(name);
@@ -81,8 +81,9 @@ test("values from a Run with `shared` reach only later Runs with `shared`, whose
     { env: { CI: "true" } },
     { env: { A: "own" } },
     { env: { A: "handed", B: "own" }, pathPrefix: "/b:/a" },
+    { env: expect.not.objectContaining({ KRUNTIME_RUN_UID: "x" }) },
   ]);
-  expect((await world.status("last")).message).toContain("KRUNTIME_RUN_UID is set by kruntimes");
+  expect((await world.status("second")).message).toContain("KRUNTIME_RUN_UID is set by kruntimes");
 });
 
 test("an agent that is stopped during a request does not blame its executor", async () => {

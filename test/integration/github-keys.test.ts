@@ -71,13 +71,49 @@ test.concurrent("the variables of a step's discarded attempt are not visible", a
   });
 });
 
+const cleanup = { if: "always()", run: 'echo "seen=$KEPT,$ADDED" >> $KRUNTIME_OUTPUTS' };
+
 test.concurrent.each([
-  ["broken", { run: "echo horse >> $KRUNTIME_ENV" }, /KRUNTIME_ENV.*line 1: "..." is neither/],
-  ["reserved", { run: "echo HOME=/ >> $KRUNTIME_ENV" }, /HOME is set by kruntimes/],
-  ["link", { run: "ln -s /proc/self/environ $KRUNTIME_ENV" }, /cannot be read/],
-  ["nowhere", { run: "true", "working-directory": "absent" }, /absent/],
-])("what cannot be done fails the job, and says why: %s", async (name, step, why) => {
-  expect((await ended(name, { a: job([step, { run: "true" }]) }))?.message).toMatch(why);
+  ["broken", "echo horse >> $KRUNTIME_ENV", /KRUNTIME_ENV.*line 1: "..." is neither/],
+  ["reserved", "echo HOME=/ >> $KRUNTIME_ENV", /HOME is set by kruntimes/],
+  ["link", "ln -s /proc/self/environ $KRUNTIME_ENV", /cannot be read/],
+])("a malformed entry fails the step that wrote it, and cleanup runs: %s", async (name, script, why) => {
+  const steps = [{ run: `echo id=7 >> $KRUNTIME_OUTPUTS; ${script}` }, { run: "true" }, cleanup];
+  expect((await ended(name, { a: job(steps) }))?.jobs?.a?.steps).toMatchObject([
+    { reason: "OutputsInvalid", message: expect.stringMatching(why), outputs: { id: "7" } },
+    { phase: "Skipped" },
+    { phase: "Succeeded" },
+  ]);
+});
+
+test.concurrent("a malformed entry is only a warning if no later step must run", async () => {
+  const steps = [{ id: "write", run: "printf 'horse\\nKEPT=1\\n' >> $KRUNTIME_ENV" }, cleanup];
+  expect((await ended("warned", { a: job(steps) }))?.jobs?.a).toMatchObject({
+    phase: "Succeeded",
+    steps: [{}, { outputs: { seen: "1," } }],
+  });
+  expect((await krt("logs", "wfr/warned")).err).toMatch(/^a\/write +\* warning: .*KRUNTIME_ENV.*line 1.*\n$/);
+});
+
+const title = "${{ steps.read.outputs.title }}";
+
+test.concurrent.each<[string, StepSpec, string?]>([
+  ["expression", { run: `echo "TITLE=${title}" >> $KRUNTIME_ENV` }],
+  ["output", { env: { T: title }, run: 'echo "title=$T" >> $KRUNTIME_OUTPUTS' }],
+  ["embedded", { env: { LIST: `TITLE=${title}` }, run: 'echo "$LIST" >> $KRUNTIME_ENV' }],
+  ["exported", { run: 'echo "TITLE=$title" >> $KRUNTIME_ENV' }, "$KRUNTIME_ENV"],
+])("a line break in a value adds no entry: %s", async (name, step, file = "$KRUNTIME_OUTPUTS") => {
+  const read = `echo KEPT=1 >> $KRUNTIME_ENV; printf 'title<<END\\nFix\\nADDED=1\\nEND\\n' >> ${file}`;
+  expect((await ended(name, { a: job([{ id: "read", run: read }, step, cleanup]) }))?.jobs?.a?.steps).toMatchObject([
+    { phase: "Succeeded" },
+    { reason: "OutputsInvalid", message: expect.stringContaining("would add an entry") },
+    { outputs: { seen: "1," } },
+  ]);
+});
+
+test.concurrent("a missing working directory fails the job", async () => {
+  const status = await ended("nowhere", { a: job([{ run: "true", "working-directory": "absent" }]) });
+  expect(status?.message).toContain("absent");
 });
 
 test.concurrent("who runs a workflow sees its name and what failed, and can ask for that again", async () => {

@@ -25,6 +25,8 @@ test.each([
   [`bash ${words}`, "-c 'touch x'", "bash -c would run the value as code"],
   ["node @", "--eval=process.exit()", "node --eval would run the value as code"],
   [`export A=${words}`, "a BASH_ENV=x", "export treats the value as a variable name"],
+  ["count=@; [[ $count -gt 1 ]]", "a[$(touch x)]", "if the script used the variable in arithmetic"],
+  ["./scripts/@.sh", "../../tmp/x", "would select a program in another directory"],
 ])("%s is not started with the value %j", (script, value, message) => {
   expect(problemOf(script, value)).toContain(message);
 });
@@ -40,6 +42,8 @@ test.each([
   [`python3 test.py ${words}`, "-c config"],
   ["find . -exec grep @ {} +", "text"],
   ["timeout 5 cat <<EOF\n@\nEOF", "-v"],
+  ['title=@; echo "$title"', "a[$(touch x)] .."],
+  ["./scripts/@.sh", "build"],
 ])("%s is started with the value %j", (script, value) => {
   expect(problemOf(script, value)).toBeUndefined();
 });

@@ -3,7 +3,7 @@
  * arguments: `printf -v` evaluates an array index, and `env` runs its first word that is not an assignment.
  */
 import type { Placement, Refusal } from "./placement.ts";
-import { asCode, asName, declares, filled, type ShellCommand, tests } from "./shell-command.ts";
+import { asCode, asName, assignment, declares, filled, type ShellCommand, tests } from "./shell-command.ts";
 import { findRunsProgram, isOptionOrAssignment, programName, type Role, roleOfNextWord } from "./shell-launchers.ts";
 import { runsNextWord } from "./shell-programs.ts";
 
@@ -47,6 +47,23 @@ export function checkValue(site: Site, words: readonly string[]): Refusal | unde
   }
   return undefined;
 }
+
+const arithmetic = /\(\(|\[\[.*\s-(eq|ne|[lg][te])\s|\b(let|(declare|local|typeset) -i)\s/;
+
+/** Returns why a value would run code through the variable that it is assigned to, or through the path of a program. */
+export function checkIndirectUse({ kind, command, before }: Site, value: string, script: string): Refusal | undefined {
+  if (kind !== "command") return undefined;
+  const advice = "Pass the value through env, and check it before you use it.";
+  if (assignment.test(before)) {
+    const message = "it contains a command that bash would run if the script used the variable in arithmetic";
+    return arithmetic.test(script) && substitutesInIndex(value) ? { message, advice } : undefined;
+  }
+  const leavesDirectory = command.atStart && !command.isRedirected && value.includes("..");
+  return leavesDirectory ? { message: "it would select a program in another directory", advice } : undefined;
+}
+
+const substitutesInIndex = (value: string): boolean =>
+  (value.match(/\w\[[^\]]*/g) ?? []).some((index) => /\$\(|`/.test(index));
 
 function checkWord(role: Role, before: string, word: string): Refusal | undefined {
   if (role.kind === "operand") return before === "" && word.startsWith("-") ? asOption(role.launcher) : undefined;

@@ -1,5 +1,6 @@
 import { FunctionCall } from "@actions/expressions/ast";
 import type { Expression } from "../expressions/compile.ts";
+import { wordTerminator } from "./word-terminator.ts";
 
 /**
  * Matches `${{ words(VALUE) }}`. When it is unquoted in a shell script, the value is split into words as a shell would,
@@ -11,9 +12,6 @@ export const isWords = ({ tree }: Expression): boolean =>
 
 /** How a script receives words. bash gets an array, and other shells get one string that they split themselves. */
 export type WordsForm = "array" | "text";
-
-/** Terminates each word of an array. It does not occur in text. */
-const end = "\u001f";
 
 /** Returns a bash line that converts the variable from {@link encodeWords} to an array. The line contains no user input. */
 export const arrayOf = (name: string): string =>
@@ -31,7 +29,7 @@ export function encodeWords(text: string, form: WordsForm): Encoded {
   }
   if (form === "array") {
     const mode = hasWildcard ? "glob" : "text";
-    return { ok: true, value: [mode, ...words].map((word) => `${word}${end}`).join("") };
+    return { ok: true, value: [mode, ...words].map((word) => `${word}${wordTerminator}`).join("") };
   }
   if (hasQuotedWildcard || words.some((word) => word === "" || /\s/.test(word))) {
     return { ok: false, message: "sh does not support words with spaces or quoted wildcards; set shell: bash" };
@@ -53,7 +51,7 @@ export function splitWords(text: string): Words | string {
   const words: string[] = [];
   let word: string | undefined;
   let [hasWildcard, hasQuotedWildcard] = [false, false];
-  if (text.includes(end)) return "the value contains a control character that cannot be passed to a script";
+  if (text.includes(wordTerminator)) return "the value contains a control character that cannot be passed to a script";
   for (let at = 0; at < text.length; at++) {
     const char = text.charAt(at);
     const close = char === "'" || char === '"' ? text.indexOf(char, at + 1) : -1;

@@ -1,6 +1,7 @@
 import { resolveArtifacts } from "#workflows/artifacts.ts";
 import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/child-run.ts";
-import { chainOf } from "#workflows/plan.ts";
+import type { ContextValues } from "#workflows/expressions/evaluate.ts";
+import { chainOf, type StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { jobValuesOf } from "../job/context.ts";
 import { stepResources } from "../job/resources.ts";
@@ -8,11 +9,27 @@ import { containerOf, runtimeNameOf, workspaceNameOf } from "../job/workspace.ts
 import type { StepContext } from "./context.ts";
 import { handoffSecondsOf } from "./handoff.ts";
 import { stepRunners } from "./runners.ts";
-import { ownValues, stepEnv } from "./scope.ts";
+import { outerValues, ownValues, stepEnv } from "./scope.ts";
 
 /** The first step of an Action that runs gets the artifacts for all of its steps, because files stay in the workspace. */
 const isFirstToRun = ({ action, scope, step }: StepContext): boolean =>
   action === undefined || scope.steps.slice(0, step.index).every(({ runName }) => runName === undefined);
+
+/** Whether the job can succeed only if a later program runs, which would miss a variable that this step fails to export. */
+function hasDependentStep({ scope, step, action }: StepContext): boolean {
+  return scope.plans.slice(step.index + 1).some(mustRunProgram) || (action !== undefined && hasDependentStep(action));
+}
+
+function mustRunProgram({ if: condition, continueOnError, work }: StepPlan): boolean {
+  if (condition !== undefined || continueOnError !== false) return false;
+  return work.kind === "action" ? work.plan.steps.some(mustRunProgram) : work.kind !== "gate";
+}
+
+function callerValues({ action, parent, root }: StepContext): ContextValues[] {
+  const outer = action && outerValues(action.scope);
+  const ofRuns = [parent, root].map((run) => ({ inputs: run?.status?.inputs ?? run?.spec.inputs }));
+  return outer?.ok ? [outer.values, ...ofRuns] : ofRuns;
+}
 
 /** Returns the fields that determine the name of a step's child Run. */
 function identityOf({ run, job, jobStatus, step, action }: StepContext, collision = 0) {
@@ -59,6 +76,8 @@ export function buildRun(context: StepContext): ChildRunResult {
     ...child,
     language: found && (containerOf(context) ? "sh" : runtimeLanguage(found.spec)),
     values: values.values,
+    outerValues: () => callerValues(context),
+    hasDependentStep: hasDependentStep(context),
     env: { ...inherited.env, ...env.env },
     ownAbove: parent?.env.keys(),
     artifactInputs: listed,

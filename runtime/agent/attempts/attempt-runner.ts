@@ -15,13 +15,14 @@ import {
 import { step } from "#machines/lib/settle.ts";
 import type { ExecutionId, ExecutorHealth } from "#runtime/executor-client.ts";
 import { maskedLogger } from "#runtime/logs/text-mask.ts";
-import { collect, stage, upload } from "../artifacts/transfer.ts";
+import { stage, upload } from "../artifacts/transfer.ts";
 import { killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { AttemptIdentity } from "../identity/attempt-identity.ts";
 import type { Service } from "../services/service.ts";
 import { Attempt, type AttemptContext } from "./attempt.ts";
 import { reportOutcome, writeClaim } from "./attempt-status.ts";
+import { collect } from "./collect.ts";
 import { killAttempt } from "./execute.ts";
 import { type Prepared, prepare } from "./prepare.ts";
 import type { CreateRunMode, RunMode } from "./run-mode.ts";
@@ -228,7 +229,7 @@ export class AttemptRunner {
         this.#runEffect((signal) => this.mode.start(this.#prepared ?? {}, signal));
         return;
       case "collect":
-        this.#runEffect(() => collect(deps, this.run, this.#attempt.layout, this.#attempt.log));
+        this.#runEffect(() => collect(deps, this.#attempt));
         return;
       case "upload":
         this.#runEffect((signal) =>

@@ -6,6 +6,7 @@ import type { RunLayout } from "#files/layout.ts";
 import type { Breach, ExecutionId, ExecutorHealth } from "#runtime/executor-client.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";
 import { AttemptLog } from "../logs/attempt-log.ts";
+import type { SharingReview } from "../sharing/review.ts";
 import type { Workspaces } from "../storage/workspaces.ts";
 import { layoutOf } from "./prepare.ts";
 
@@ -33,6 +34,8 @@ export class Attempt {
   chunk: ChunkReport | undefined;
   /** Set when all processes have exited. It is written together with the result. */
   usage: RunUsage | undefined;
+  /** Set when the program of a Run with `shared` has ended. */
+  sharing: SharingReview | undefined;
   /** After an agent restart, resolves when the log masks the tokens that the program already has. */
   tokensMasked: Promise<void> | undefined;
   readonly #deps: AgentDeps;

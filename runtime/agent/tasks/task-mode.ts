@@ -3,6 +3,7 @@ import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { executeRequest, exitEvent, follow, lossEvent, nextExecutor, start } from "../attempts/execute.ts";
 import type { AttemptControl, CreateRunMode } from "../attempts/run-mode.ts";
 import { type CacheServerDeps, serveCaches } from "../caches/cache-server.ts";
+import { reviewSharing } from "../sharing/review.ts";
 
 /** Runs one program to its end. */
 export const taskMode: CreateRunMode = (context, attempt) => ({
@@ -42,6 +43,9 @@ async function followTask(context: AttemptContext, attempt: Attempt, control: At
       await log.system(`${end.exit.message}: background processes are stopped when the program exits`);
     }
     if ("exit" in end) attempt.usage = end.exit.usage;
+    const hasSucceeded = "exit" in end && end.exit.cause === "exited" && end.exit.exitCode === 0;
+    attempt.sharing = await reviewSharing(deps.files, attempt.run, attempt.layout, hasSucceeded);
+    for (const warning of attempt.sharing?.warnings ?? []) await log.system(attempt.log.mask(warning));
     await attempt.log.end(attempt.run, attempt.layout);
     if ("exit" in end && end.exit.cause === "executor-stopped" && !context.isLeaving()) {
       // The kubelet also stops the executor's container when it evicts the Pod, and it signals the agent last.

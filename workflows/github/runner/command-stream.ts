@@ -1,4 +1,5 @@
 /** Finds the workflow commands in a program's output, and passes everything else on byte for byte. */
+import { printedForms } from "../../script/injected-entries.ts";
 import { type Command, formatCommand, parseCommand, plainLines } from "./commands.ts";
 
 /** A longer line is not a command. GitHub limits the outputs of a job to the same size. */
@@ -20,6 +21,24 @@ export interface CommandOptions {
   readonly debug: boolean;
   /** `ACTIONS_ALLOW_UNSECURE_COMMANDS`, which enables `::set-env` and `::add-path`. */
   readonly allowUnsecure: boolean;
+  /** Values from outside the workflow file, which the program might print. */
+  readonly outside?: readonly string[];
+}
+
+const settingCommands: ReadonlySet<string> = new Set([
+  "set-output",
+  "save-state",
+  "set-env",
+  "add-path",
+  "stop-commands",
+]);
+
+/** Identifies what a command changes. A script can add text after a value, so the command's data is not compared. */
+const targetOf = ({ name, properties }: Command): string => `${name.toLowerCase()} ${properties.get("name") ?? ""}`;
+
+function targetsIn(values: readonly string[]): Set<string> {
+  const lines = values.flatMap(printedForms).flatMap((value) => value.split(/[\r\n]/));
+  return new Set(lines.flatMap((line) => parseCommand(line) ?? []).map(targetOf));
 }
 
 /** Executes the commands of one program. Its two output streams share this object, because `::stop-commands::` applies to both. */
@@ -28,6 +47,7 @@ export class CommandProcessor {
   readonly #options: CommandOptions;
   #resumeToken: string | undefined;
   #echo = false;
+  #outsideTargets: ReadonlySet<string> | undefined;
 
   constructor(effects: CommandEffects, options: CommandOptions) {
     this.#effects = effects;
@@ -42,6 +62,11 @@ export class CommandProcessor {
       if (command.name === this.#resumeToken) this.#resumeToken = undefined;
       return undefined;
     }
+    if (this.#isFromOutside(command)) {
+      return this.#fail(
+        `a value from outside the workflow file contains the command ::${command.name}. Do not print the value, or print it after ::stop-commands::.`,
+      );
+    }
     const replacement = this.#execute(command);
     return replacement === "" && this.#echo ? plainLines(line) : replacement;
   }
@@ -49,6 +74,12 @@ export class CommandProcessor {
   /** Ends a `::stop-commands::` that the program left open, so that the log shows the runner's own annotations. */
   finish(): string {
     return this.#resumeToken === undefined ? "" : formatCommand(this.#resumeToken, "");
+  }
+
+  #isFromOutside(command: Command): boolean {
+    if (!settingCommands.has(command.name.toLowerCase())) return false;
+    this.#outsideTargets ??= targetsIn(this.#options.outside ?? []);
+    return this.#outsideTargets.has(targetOf(command));
   }
 
   #execute(command: Command): string | undefined {

@@ -1,4 +1,5 @@
-/** The format of `$GITHUB_ENV`, `$GITHUB_OUTPUT` and `$GITHUB_STATE`. */
+/** The format of `$GITHUB_ENV`, `$GITHUB_OUTPUT`, `$GITHUB_PATH` and `$GITHUB_STATE`. */
+import { type EntryLines, findInjection, injectionAdvice, singleLineEntries } from "../../script/injected-entries.ts";
 import { StepError } from "./step-error.ts";
 
 /** The size limit of each file. */
@@ -19,7 +20,7 @@ export function parseEnvironmentFile(
   const content = text.replace(/^\uFEFF/, "");
   const lines = content.split("\n");
   const entries: [string, string][] = [];
-  const firstLines = new Set<number>();
+  const positions: EntryLines[] = [];
   for (let index = 0; index < lines.length; index++) {
     const line = lines[index] ?? "";
     if (line === "") continue;
@@ -31,9 +32,9 @@ export function parseEnvironmentFile(
     const name = line.slice(0, separator.index);
     const rest = line.slice(separator.index + separator[0].length);
     if (name === "") throw invalid(`has no name before the ${separator[0]}`);
-    firstLines.add(index);
     if (separator[0] === "=") {
       entries.push([name, rest]);
+      positions.push({ first: index, last: index });
       continue;
     }
     if (rest === "") throw invalid("has no delimiter after the <<");
@@ -41,30 +42,22 @@ export function parseEnvironmentFile(
     if (end < 0)
       throw invalid("starts a value that does not end. Write the delimiter on a separate line after the value.");
     entries.push([name, lines.slice(index + 1, end).join("\n")]);
+    positions.push({ first: index, last: end });
     index = end;
   }
-  if (outside.some((value) => addsEntry(value, lines, firstLines))) {
-    throw new StepError(
-      `a value from outside the workflow file contains a line that would add an entry to $${variable}. ` +
-        "Write the value as NAME<<DELIMITER, with a random delimiter.",
-    );
-  }
+  if (findInjection(lines, positions, outside) !== undefined) throw injectionError(variable, injectionAdvice);
   return entries;
 }
 
-/**
- * Returns whether an entry begins in the middle of a value, which could set a variable such as `BASH_ENV`. A script that appends a value
- * as a list of entries has asked for them, so a value that itself begins an entry does not count.
- */
-function addsEntry(value: string, lines: readonly string[], firstLines: ReadonlySet<number>): boolean {
-  const [first = "", ...rest] = value.replace(/\n+$/, "").split("\n");
-  if (rest.length === 0) return false;
-  return lines.some((line, at) => {
-    const isList = line === first && firstLines.has(at);
-    if (isList || !line.endsWith(first)) return false;
-    const isHere = rest.every((part, index) =>
-      index === rest.length - 1 ? lines[at + 1 + index]?.startsWith(part) : lines[at + 1 + index] === part,
-    );
-    return isHere && rest.some((_, index) => firstLines.has(at + 1 + index));
-  });
+/** Parses `$GITHUB_PATH`, which has one directory in each line. */
+export function parsePathFile(text: string, outside: readonly string[]): string[] {
+  const lines = text.split(/\r?\n/);
+  if (findInjection(lines, singleLineEntries(lines), outside) !== undefined)
+    throw injectionError("GITHUB_PATH", "Remove the line breaks.");
+  return lines;
 }
+
+const injectionError = (variable: string, advice: string): StepError =>
+  new StepError(
+    `a value from outside the workflow file contains a line that would add an entry to $${variable}. ${advice}`,
+  );

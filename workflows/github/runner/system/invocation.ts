@@ -2,7 +2,7 @@
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import type { ExecOptions, ExecResult } from "../built-in.ts";
 import { type CommandEffects, CommandProcessor, CommandStream } from "../command-stream.ts";
-import { maxFileBytes, parseEnvironmentFile } from "../environment-files.ts";
+import { maxFileBytes, parseEnvironmentFile, parsePathFile } from "../environment-files.ts";
 import type { StepRecord } from "../job-state.ts";
 import { defaultVariables, type StepScope } from "../scope.ts";
 import { StepError } from "../step-error.ts";
@@ -27,7 +27,7 @@ export class Invocation implements CommandEffects {
   readonly directory: string;
   /** Decides whether an output or a variable that this invocation sets is trusted. */
   origin: (name: string, value: string) => Text = (_, value) => outsideText(value);
-  /** The script and the variables of a `run` step, whose values from outside must not add entries to the environment files. */
+  /** What a script or a JavaScript action receives. Values from outside must not add entries to the environment files. */
   inputs: Text = [];
   /** Whether a workflow command or an environment file was invalid. */
   hasFailed = false;
@@ -85,6 +85,7 @@ export class Invocation implements CommandEffects {
     const commands = new CommandProcessor(this, {
       debug: env.RUNNER_DEBUG === "1" || env.ACTIONS_STEP_DEBUG === "true",
       allowUnsecure: env.ACTIONS_ALLOW_UNSECURE_COMMANDS?.toLowerCase() === "true",
+      outside: this.#outsideValues(),
     });
     const process = (line: string) => commands.process(line);
     const streams = { stdout: new CommandStream(process), stderr: new CommandStream(process) };
@@ -135,7 +136,7 @@ export class Invocation implements CommandEffects {
 
   /** Applies the environment files. As on GitHub, this also happens after a failure. */
   finish(): void {
-    const outside = this.inputs.filter(({ trusted }) => !trusted).map(({ value }) => value);
+    const outside = this.#outsideValues();
     const pairs = (apply: (name: string, value: string) => void) => (text: string, variable: string) => {
       for (const [name, value] of parseEnvironmentFile(text, variable, outside)) apply(name, value);
     };
@@ -143,7 +144,7 @@ export class Invocation implements CommandEffects {
     this.#apply("GITHUB_OUTPUT", pairs(this.setOutput.bind(this)));
     this.#apply("GITHUB_STATE", pairs(this.saveState.bind(this)));
     this.#apply("GITHUB_PATH", (text) => {
-      for (const line of text.split(/\r?\n/)) this.addPath(line);
+      for (const line of parsePathFile(text, outside)) this.addPath(line);
     });
     this.#apply("GITHUB_STEP_SUMMARY", (text) => {
       const target = this.#job.inherited.KRUNTIME_STEP_SUMMARY;
@@ -165,6 +166,10 @@ export class Invocation implements CommandEffects {
       if (!(error instanceof StepError)) throw error;
       this.fail(error.message);
     }
+  }
+
+  #outsideValues(): string[] {
+    return this.inputs.filter(({ trusted }) => !trusted).map(({ value }) => value);
   }
 
   #pathOf(variable: string): string {

@@ -35,6 +35,7 @@ export async function runJavascript(
     const { source, variables } = scriptOf(inputs.script, "node");
     Object.assign(env, variables, { INPUT_SCRIPT: source });
   }
+  invocation.inputs = Object.values(inputs).flat();
   const [node, ...options] = nodeCommand(job.directories);
   return (await invocation.exec(node, [...options, resolve(location.directory, scripts[stage] ?? "")], { env })).code;
 }

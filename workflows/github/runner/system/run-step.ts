@@ -1,10 +1,12 @@
 /** A step with `run`. */
+
 import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { GithubStep, RunDefaults } from "../../../runner-protocol.ts";
 import { evaluateString } from "../../expression.ts";
 import type { StepScope } from "../scope.ts";
 import { scriptFile, shellOf } from "../shells.ts";
+import { outsideText } from "../text.ts";
 import { evaluateText } from "../trace.ts";
 import { scriptOf } from "../values/script.ts";
 import { writtenBy } from "../values/written.ts";
@@ -27,7 +29,11 @@ export async function runScript(
   const { source, variables } = scriptOf(text, shell.language);
   const path = `${invocation.directory}/script${shell.extension}`;
   writeFileSync(path, scriptFile(shell, source), { mode: 0o700 });
-  invocation.inputs = [text, ...Object.values(scope.env)].flat();
+  invocation.inputs = [
+    text,
+    ...Object.values(scope.env),
+    ...Object.values(variables).map((value) => outsideText(value)),
+  ].flat();
   invocation.origin = writtenBy(text, { PWD: cwd, HOME: home, GITHUB_WORKSPACE: workspace, RUNNER_TEMP: temp });
   const args = shell.args.map((arg) => arg.replaceAll("{0}", () => path));
   // Otherwise Python writes to a pipe in blocks, and the log lags behind.

@@ -120,10 +120,17 @@ describe("a value from outside cannot add an entry to an environment file", () =
     ['echo "TITLE=$V" >> $GITHUB_ENV', "\nBASH_ENV=$(touch ran)\n"],
     ['printf "TITLE<<EOF\\n%s\\nEOF\\n" "$V" >> $GITHUB_ENV', "EOF\nBASH_ENV=$(touch ran)\nREST<<EOF"],
     ['echo "title=$V" >> $GITHUB_OUTPUT', "a\napproved=true"],
+    ['echo "/opt/$V/bin" >> $GITHUB_PATH', "a\n/tmp"],
+    [`echo title=${v} >> $GITHUB_OUTPUT`, "'a\napproved=true'"],
   ])("%s with %j", async (script, value) => {
     const { error, job } = await run({ env: { V: v }, run: script }, value);
     expect(error).toContain("would add an entry to $GITHUB_");
     expect((await job.step({ run: "test ! -e ran" })).code).toBe(0);
+  });
+
+  test("or set an output with a workflow command", async () => {
+    const { error } = await run(`echo "Title: ${v}."`, "a\n::set-output name=approved::true");
+    expect(error).toContain("contains the command ::set-output");
   });
 
   test("unless the script appends the value as a list of entries", async () => {

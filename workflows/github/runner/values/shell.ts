@@ -1,11 +1,11 @@
 /** Values from outside in scripts for bash and sh. */
 import { type Refusal, ScriptParseError } from "../../../script/placement.ts";
 import { sitesInShell } from "../../../script/shell.ts";
-import { asCommand, assignment, declares, filled, tests } from "../../../script/shell-command.ts";
+import { asCommand, declares, filled, tests } from "../../../script/shell-command.ts";
 import { inQuotedDocument } from "../../../script/shell-documents.ts";
 import { programName } from "../../../script/shell-launchers.ts";
 import { refusals, shellPlacements } from "../../../script/shell-placements.ts";
-import { checkValue, namesProgram, roleAt, type Site } from "../../../script/shell-values.ts";
+import { checkIndirectUse, checkValue, namesProgram, roleAt, type Site } from "../../../script/shell-values.ts";
 import { splitWords } from "../../../script/words.ts";
 import { type Draft, isPlainWord, type Script, type Slot } from "./draft.ts";
 
@@ -24,7 +24,7 @@ export function writeShellValues(draft: Draft, dialect: "bash" | "sh"): Script {
 type Problem = Pick<Refusal, "message">;
 
 function write(draft: Draft, slot: Slot, site: Site): string | Problem {
-  const { placement, before } = site;
+  const { placement } = site;
   const { value } = slot;
   if (placement === asCommand || namesProgram(site)) {
     // In `${{ env.JAVA_HOME }}/bin/java`, the value only selects a directory.
@@ -32,19 +32,8 @@ function write(draft: Draft, slot: Slot, site: Site): string | Problem {
     return isDirectory ? value : { message: "it would run as a command" };
   }
   if ("message" in placement) return pasteIfSafe(draft, slot, site, placement);
-  const isAssigned = site.kind === "command" && assignment.test(before);
-  if (isAssigned && /\w\[[^\]]*(\$\(|`)/.test(value) && arithmetic.test(draft.text)) {
-    return { message: "it contains a command that bash would run if the script used the variable in arithmetic" };
-  }
-  if (
-    site.kind === "command" &&
-    site.command.atStart &&
-    !site.command.isRedirected &&
-    !isAssigned &&
-    value.includes("..")
-  ) {
-    return { message: "it would select a program in another directory" };
-  }
+  const indirect = checkIndirectUse(site, value, draft.text);
+  if (indirect !== undefined) return indirect;
   if (placement !== shellPlacements.unquoted)
     return checkValue(site, [value]) ?? placement.write(draft.variable(value));
   const split = splitWords(value);
@@ -58,8 +47,6 @@ function write(draft: Draft, slot: Slot, site: Site): string | Problem {
   const expands = split.hasWildcard && !split.hasQuotedWildcard;
   return checkValue(site, split.words) ?? split.words.map((word) => wordOf(draft, word, expands)).join(" ");
 }
-
-const arithmetic = /\(\(|\[\[.*\s-(eq|ne|[lg][te])\s|\b(let|(declare|local|typeset) -i)\s/;
 
 /** The shell splits an unquoted value on GitHub. In these positions, a second word could only change what the command does. */
 function isOneWord(site: Site): boolean {

@@ -1,0 +1,36 @@
+import type { Run } from "#api/kinds/run.ts";
+import type { RunLayout } from "#files/layout.ts";
+import type { Files } from "#files/port.ts";
+import { sharesIn } from "./background.ts";
+import { readSharedFiles } from "./shared-files.ts";
+
+/** What the agent found in the shared files when a program ended. */
+export interface SharingReview {
+  /** The values that the program received, which must not add entries to its outputs either. */
+  readonly values: readonly string[];
+  /** Lines for the Run's log. */
+  readonly warnings: readonly string[];
+  /** Set if the Run fails although its program succeeded. */
+  readonly failure: string | undefined;
+}
+
+/** Returns undefined for a Run without `shared`. */
+export async function reviewSharing(
+  files: Files,
+  run: Run,
+  { workspace }: RunLayout,
+  hasSucceeded: boolean,
+): Promise<SharingReview | undefined> {
+  if (workspace === undefined || sharesIn(run) === undefined) return undefined;
+  const { env, path, values } = await readSharedFiles(files, workspace);
+  const problems = [env.problem, path.problem].filter((problem) => problem !== undefined);
+  const isStrict = run.spec.mode?.task?.shared?.strict === true;
+  const fatal = hasSucceeded ? problems.find(({ isInjection }) => isInjection || isStrict) : undefined;
+  return {
+    values,
+    warnings: problems
+      .filter((each) => each !== fatal)
+      .map(({ message }) => `warning: an entry is ignored: ${message}`),
+    failure: fatal?.message,
+  };
+}
