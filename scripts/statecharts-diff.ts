@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Command } from "commander";
 import { wholeNumber } from "./options.ts";
 import { compareStatecharts } from "./statecharts-diff/compare.ts";
-import { changedFiles } from "./statecharts-diff/compare-sources.ts";
+import { changedDeclarations } from "./statecharts-diff/compare-sources.ts";
 import { compareWorkflows } from "./statecharts-diff/compare-workflows.ts";
 import { report } from "./statecharts-diff/report.ts";
 import { loadRevision, mergeBase, RevisionError } from "./statecharts-diff/revision.ts";
@@ -33,9 +33,9 @@ export async function diffRevisions(
     before.statecharts.length === 0
       ? `${name} has no \`machines/index.ts\`, so every statechart is listed as new.\n\n`
       : "";
-  const hasChanged = changedFiles(before.tree, after.tree).length > 0;
-  const workflows = hasChanged ? await compareWorkflows(root, name, head, workflowCount) : undefined;
-  return note + report(compareStatecharts(before.statecharts, after.statecharts), name, workflows);
+  const changes = changedDeclarations(before.tree, after.tree);
+  const workflows = changes.length > 0 ? await compareWorkflows(root, name, head, workflowCount) : undefined;
+  return note + report(compareStatecharts(before.statecharts, after.statecharts), name, workflows, changes);
 }
 
 if (import.meta.main) {

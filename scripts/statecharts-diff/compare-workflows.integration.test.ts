@@ -35,8 +35,16 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const cases: Record<string, { code: string; shows: string[] }> = {
   "a change without an effect counts the workflows": {
-    code: '"Succeeded"; export const help = "Reworded."',
-    shows: ["No statechart differs", "4 of 4 generated workflows behaved the same"],
+    code: 'id && "Succeeded"',
+    shows: ["# Code outside the statecharts changed", "4 of 4 generated workflows behaved the same"],
+  },
+  "a branch that no workflow takes makes the comparison inconclusive": {
+    code: 'id === "z" ? "Failed" : "Succeeded"',
+    shows: ["inconclusive", "`decide` (partly executed)", '+ export const decide = (id) => id === "z"'],
+  },
+  "code that only runs while it is loaded does not count as executed": {
+    code: '"Succeeded"; const compute = () => 1; export const limit = compute()',
+    shows: ["inconclusive", "`compute` (never executed), `limit` (never executed)"],
   },
   "a changed result is shown with only the job that it needs": {
     code: 'id === "c" ? "Skipped" : "Succeeded"',
@@ -60,4 +68,6 @@ test.each(Object.entries(cases))("%s", async (_, { code, shows }) => {
   writeFileSync(join(root, "controllers/decide.ts"), `export const decide = (id) => ${code};`);
   const text = await diffRevisions(root, "main", undefined, 4);
   for (const part of shows) expect(text).toContain(part);
+  expect(text).toContain("- `controllers/decide.ts`: ");
+  expect(text).not.toMatch(/No statechart differs|inconclusive.*behaved the same/s);
 });

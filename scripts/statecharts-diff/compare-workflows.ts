@@ -1,10 +1,12 @@
 /** Runs the same generated workflows on two revisions, and finds the smallest workflow that behaves differently. */
-import { globSync } from "node:fs";
+
+import { globSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { type AttemptOutcome, factsOf } from "#test/workflows/facts.ts";
 import type { Scenario } from "#test/workflows/scenario.ts";
 import { shrink } from "#test/workflows/shrink.ts";
 import { LimitedWorker } from "../limited-worker.ts";
+import type { Coverage } from "./coverage.ts";
 import { checkOut } from "./revision.ts";
 import type { WorkflowApi } from "./workflow-worker.ts";
 
@@ -17,7 +19,12 @@ export interface ChangedFact {
 export type WorkflowComparison =
   | { readonly kind: "skipped"; readonly why: string }
   /** `raced` counts the other workflows, in which a race ended in another way that the manual allows. */
-  | { readonly kind: "same"; readonly same: number; readonly raced: number }
+  | {
+      readonly kind: "same";
+      readonly same: number;
+      readonly raced: number;
+      readonly coverage: Readonly<Record<"before" | "after", Coverage>>;
+    }
   | { readonly kind: "different"; readonly scenario: Scenario; readonly facts: readonly ChangedFact[] };
 
 type Runner = LimitedWorker<WorkflowApi>;
@@ -41,7 +48,9 @@ export async function compareWorkflows(
     const [generator] = globSync("test/**/workflows/generator", { cwd: directory });
     if (generator === undefined) return { kind: "skipped", why: `${name} has no workflow generator` };
     const module = new URL("./workflow-worker.ts", import.meta.url);
-    const runner: Runner = cleanup.use(new LimitedWorker(module, join(directory, generator, "..")));
+    const runner: Runner = cleanup.use(
+      new LimitedWorker(module, { root: realpathSync(directory), folder: join(generator, "..") }),
+    );
     try {
       await runner.call("generate", 0);
     } catch (error) {
@@ -82,7 +91,11 @@ async function findSmallest(
     });
     return { kind: "different", scenario: smallest, facts };
   }
-  return { kind: "same", same: scenarios.length - raced, raced };
+  const coverage = {
+    before: await before.call("takeCoverage", undefined),
+    after: await after.call("takeCoverage", undefined),
+  };
+  return { kind: "same", same: scenarios.length - raced, raced, coverage };
 }
 
 const play = (runner: Runner, scenario: Scenario): Promise<AttemptOutcome[]> =>

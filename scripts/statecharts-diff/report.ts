@@ -1,11 +1,14 @@
 /** Writes the differences between two revisions as Markdown for a reviewer. */
+
 import type { AnyEventObject } from "xstate";
 import { stringify } from "yaml";
 import { markdownTable } from "#machines/lib/table.ts";
 import type { SourceLocation } from "./code.ts";
 import { type Change, type ChartDiff, codeKey, type FieldChange, isRewording, latest } from "./compare.ts";
 import type { CodeChange } from "./compare-code.ts";
+import type { SourceChange } from "./compare-sources.ts";
 import type { WorkflowComparison } from "./compare-workflows.ts";
+import { countsOf, type Execution, executionOf } from "./coverage.ts";
 import { type Example, type Examples, findExamples } from "./examples.ts";
 import { codeBlock, inlineCode, lineDiff } from "./markdown.ts";
 import { picture } from "./picture.ts";
@@ -14,18 +17,26 @@ import type { Statechart } from "./statechart.ts";
 /** An example shows at most this many differing fields. */
 const maxResultRows = 12;
 
+/** The lines of a larger change are easier to read in Git. */
+const maxSourceDiffs = 10;
+
 /** The fields of a transition that the machine does not read. */
 const metadataFields: ReadonlySet<string> = new Set(["writers", "reasons", "reopens", "description"]);
 
 /** @param workflows absent if no code changed in the programs that run the statecharts */
-export function report(diffs: readonly ChartDiff[], base: string, workflows?: WorkflowComparison): string {
+export function report(
+  diffs: readonly ChartDiff[],
+  base: string,
+  workflows?: WorkflowComparison,
+  sources: readonly SourceChange[] = [],
+): string {
   const shownCode = new Map<string, string>();
   const legend =
     "In the diagrams, `+` (green) is added, `−` (red) is removed, `~` (yellow) is changed, and gray is unchanged.";
   const blocks = [
     headline(diffs, base, workflows),
     ...(diffs.length === 0 ? [] : [diffs.map(summary).join("\n"), legend]),
-    ...(workflows === undefined ? [] : workflowSection(workflows)),
+    ...(workflows === undefined ? [] : [...workflowSection(workflows, sources), ...sourceSection(sources, workflows)]),
     ...diffs.flatMap((diff) => [`## ${diff.name}`, ...chartSection(diff, shownCode)]),
   ];
   return `${blocks.map((block) => block.trimEnd()).join("\n\n")}\n`;
@@ -34,17 +45,45 @@ export function report(diffs: readonly ChartDiff[], base: string, workflows?: Wo
 function headline(diffs: readonly ChartDiff[], base: string, workflows?: WorkflowComparison): string {
   if (workflows?.kind === "different") return `# Workflows behave differently than in ${base}`;
   if (diffs.length > 0) return `# Statechart changes since ${base}`;
-  if (workflows?.kind === "skipped") return `# Code outside the statecharts changed since ${base}`;
+  if (workflows !== undefined) return `# Code outside the statecharts changed since ${base}`;
   return `No statechart differs from ${base}.`;
 }
 
-function workflowSection(workflows: WorkflowComparison): string[] {
+/** A deleted rule is tested only if the old revision reached it, so both revisions count. */
+function execution({ before, after }: SourceChange, { coverage }: WorkflowComparison & { kind: "same" }): Execution {
+  return executionOf([...countsOf(before, coverage.before), ...countsOf(after, coverage.after)]);
+}
+
+function sourceSection(sources: readonly SourceChange[], workflows: WorkflowComparison): string[] {
+  const label = (change: SourceChange) =>
+    inlineCode(change.name) + (workflows.kind === "same" ? ` (${execution(change, workflows)} executed)` : "");
+  const files = [...Map.groupBy(sources, ({ file }) => file)].map(
+    ([file, changes]) => `- ${inlineCode(file)}: ${changes.map(label).join(", ")}`,
+  );
+  // The section of a statechart shows its own code.
+  const edits = sources.flatMap(({ file, name, before, after }) =>
+    before && after && !file.startsWith("machines/") ? [{ name, before, after }] : [],
+  );
+  const diffs = (edits.length > maxSourceDiffs ? [] : edits).flatMap(({ name, before, after }) => [
+    `${inlineCode(name)} at ${inlineCode(location(after))}:`,
+    lineDiff(before.text.split("\n"), after.text.split("\n")),
+  ]);
+  return ["## Changed code", files.join("\n"), ...diffs];
+}
+
+function workflowSection(workflows: WorkflowComparison, sources: readonly SourceChange[]): string[] {
   if (workflows.kind === "skipped") return [`**No workflows were compared**, because ${workflows.why}.`];
   if (workflows.kind === "same") {
     const { same, raced } = workflows;
+    const untested = sources.filter((change) => execution(change, workflows) !== "fully");
+    if (untested.length > 0) {
+      return [
+        `**The comparison is inconclusive.** The ${count(same + raced, "generated workflow")} did not fully execute ${untested.length} of ${count(sources.length, "changed declaration")}. Review that code, or increase \`--workflows\`.`,
+      ];
+    }
     const races = raced === 0 ? "" : ` In the other ${raced}, only results that depend on timing differed.`;
     return [
-      `The code changed, and **${same} of ${count(same + raced, "generated workflow")} behaved the same** on both revisions.${races} These workflows do not cover failures of the cluster, schedules, sessions or Functions.`,
+      `Every branch of the changed code was executed, and **${same} of ${count(same + raced, "generated workflow")} behaved the same** on both revisions.${races} These workflows do not cover failures of the cluster, schedules, sessions or Functions.`,
     ];
   }
   const { scenario, facts } = workflows;

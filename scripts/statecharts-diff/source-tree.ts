@@ -10,6 +10,7 @@ export interface Declaration {
   readonly file: string;
   /** Counts from 1. */
   readonly line: number;
+  readonly offset: number;
   readonly text: string;
 }
 
@@ -49,11 +50,13 @@ export class SourceTree {
     const source = this.files.get(file);
     if (source === undefined) return [];
     const { program, errors } = parseSync(file, source);
-    if (!file.endsWith(".ts") || errors.length > 0) return [{ name: "(content)", file, line: 1, text: source }];
+    if (!file.endsWith(".ts") || errors.length > 0)
+      return [{ name: "(content)", file, line: 1, offset: 0, text: source }];
     return program.body.map((node) => ({
       name: nameOf(node, source),
       file,
       line: source.slice(0, node.start).split("\n").length,
+      offset: node.start,
       text: source.slice(node.start, node.end),
     }));
   }
