@@ -37,6 +37,8 @@ export const labels = {
   backfill: "workflows.kruntimes.io/backfill",
   /** Set to `webhook` on a WorkflowRun that `on.webhook` started. */
   trigger: "workflows.kruntimes.io/trigger",
+  /** On a Run that `krt workflow exec` created, the UID of the WorkflowRun. */
+  exec: "workflows.kruntimes.io/exec",
   actor: "workflows.kruntimes.io/actor",
   action: "workflows.kruntimes.io/action",
   creator: "workflows.kruntimes.io/creator",
@@ -60,6 +62,8 @@ export const annotations = {
   submitter: "kruntimes.io/submitter",
   /** On a WorkflowRun that `on.webhook` started, JSON with `authentication`, and the unverified `sender`, `event` and `id`. */
   delivery: "workflows.kruntimes.io/delivery",
+  /** On a Run that `krt workflow exec` created, the job or matrix instance whose workspace it uses. */
+  execJob: "workflows.kruntimes.io/exec-job",
   /** On a Batch, the local base directory of its input files, if the client inferred it from a list of paths. */
   inferredBaseDir: "kruntimes.io/inferred-base-dir",
   /** On an object that a client created with an idempotency key, a hash of the request. */

@@ -1,6 +1,6 @@
 /** `krt workflow exec` creates an ordinary Run in a job's workspace, so admission checks the user's `use` permission. */
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { workflowSecrets } from "#api/labels.ts";
+import { annotations, labels, workflowSecrets } from "#api/labels.ts";
 import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { orNothing } from "#kube/or-nothing.ts";
@@ -50,7 +50,12 @@ export async function execInJob(
     mode: { task: { args, shared: { maskedSecret: workflowSecrets } } },
     ...(timeout !== undefined && { timeout: formatDuration(timeout) }),
   };
-  return followRun(await createRun({ metadata: { generateName: "exec-" }, spec }, cluster), cluster);
+  const metadata = {
+    generateName: "exec-",
+    labels: { [labels.exec]: owner.metadata.uid },
+    annotations: { [annotations.execJob]: id },
+  };
+  return followRun(await createRun({ metadata, spec }, cluster), cluster);
 }
 
 function selectJob({ metadata, status }: WorkflowRun, wanted: string | undefined): [string, JobStatus] {

@@ -9,6 +9,7 @@ import { renderTree } from "#sdk/workflows/tree.ts";
 import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { orderOf } from "../cluster/follow-workflow.ts";
+import { readExecLines } from "../cluster/workflow-execs.ts";
 import { readFailureLines } from "../cluster/workflow-failures.ts";
 import { readGateLines } from "../cluster/workflow-gates.ts";
 import { showWorkflowLogs } from "../cluster/workflow-logs.ts";
@@ -28,6 +29,7 @@ export const describe = async (run: WorkflowRun, cluster: ClusterContext): Promi
   ...section("Jobs", await treeLines(run, {}, cluster)),
   ...section("Moves", moveLines(run)),
   ...section("Actions", actionLines(run)),
+  ...section("Exec commands", await readExecLines(run, cluster)),
 ];
 
 function moveLines({ status }: WorkflowRun): string[] {

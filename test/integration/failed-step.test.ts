@@ -44,6 +44,7 @@ test("a job continues with its files, variables and artifacts, and repeats no fi
     );
   expect(await ended("patch", 2)).toMatchObject({ phase: "Succeeded", jobs: { host: { artifacts: { log: {} } } } });
 
+  expect((await krt("workflow", "describe", "patch")).out).toMatch(/host +krt-local +exec-\w+ +sh -c cat log/);
   expect((await exec("--", "true")).err).toMatch(/has no failed job.*Use --job/s);
   expect((await exec("--job", "host", "--", "cat", "log")).out).toBe("rebooted\ndb1 ok\n");
   expect((await krt("logs", "workflowrun/patch")).out.match(/rebooted/g)).toHaveLength(1);
