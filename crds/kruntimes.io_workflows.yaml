@@ -456,10 +456,12 @@ spec:
                                 approvers:
                                   description: Restricts who may approve the gate. One approval opens it, and it never opens automatically.
                                   type: object
+                                  nullable: true
                                   properties:
                                     users:
                                       description: Kubernetes users who may approve the gate.
                                       type: array
+                                      nullable: true
                                       minItems: 1
                                       maxItems: 32
                                       x-kubernetes-list-type: atomic
@@ -470,6 +472,7 @@ spec:
                                     groups:
                                       description: Kubernetes groups whose members may approve the gate.
                                       type: array
+                                      nullable: true
                                       minItems: 1
                                       maxItems: 32
                                       x-kubernetes-list-type: atomic
@@ -480,6 +483,7 @@ spec:
                                     excludeSubmitter:
                                       description: If true, the user who submitted the run cannot approve the gate, and neither can a user who changed its inputs with a Retry.
                                       type: boolean
+                                      nullable: true
                                 duration:
                                   description: Time after which the gate resumes automatically. A gate with `approvers` fails instead.
                                   type: string

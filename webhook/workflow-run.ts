@@ -5,12 +5,14 @@ import { jsonBytes } from "#util/json.ts";
 import { type TemplateFinder, usedBy } from "#workflows/collect-templates.ts";
 import { findingErrors } from "#workflows/compile-workflow.ts";
 import { type FieldError, formatErrors } from "#workflows/field-error.ts";
+import { rejectedGateMessages } from "#workflows/gate-conditions.ts";
 import { inputValues } from "#workflows/inputs.ts";
 import { type Compiled, callOf, type WorkflowPlan } from "#workflows/plan.ts";
 import { stringConditionMessages } from "#workflows/string-conditions.ts";
 import { artifactWarnings } from "./artifact-warnings.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
 import type { Check } from "./check.ts";
+import { droppedApproverErrors } from "./dropped-approvers.ts";
 import { compileLive } from "./live-templates.ts";
 import type { Lookups } from "./lookups.ts";
 import { controllingWorkflowRun } from "./ownership.ts";
@@ -27,7 +29,7 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
     const message = `the annotation ${annotations.restoredFrom} is set by kruntimes; remove it to start a new run, or create a Retry action to continue the archived run`;
     return { kind: "forbidden", message };
   }
-  const schemaErrors = submittedSchemaErrors(object);
+  const schemaErrors = [...submittedSchemaErrors(object), ...droppedApproverErrors(object)];
   if (schemaErrors.length > 0) return verdictOf(schemaErrors);
   const { lookups, unusedErrors } = withSubmitted(object, stored);
   const { jobs } = object.spec;
@@ -38,7 +40,12 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
   const contextErrors = await githubContextErrors(object, compiled?.plan, (name) => lookups.workflow(namespace, name));
   if (contextErrors.length > 0) return verdictOf(contextErrors);
   const warnings = compiled === undefined ? [] : await artifactWarnings(compiled.plan, namespace, lookups);
-  return verdictOf(unusedErrors(), [...changedByYaml(object.spec), ...stringConditionMessages({ jobs }), ...warnings]);
+  return verdictOf(unusedErrors(), [
+    ...changedByYaml(object.spec),
+    ...stringConditionMessages({ jobs }),
+    ...rejectedGateMessages(jobs),
+    ...warnings,
+  ]);
 };
 
 /** Every step receives the context, so it must leave space for the step in a Run. */

@@ -71,3 +71,30 @@ test.each(["Workflow", "Action", "WorkflowRun"] as const)(
     });
   },
 );
+
+test.each(["Workflow", "WorkflowRun"] as const)("the gates of a %s are checked", async (kind) => {
+  const specWith = (suspend: object) => {
+    const steps = [
+      { name: "ask", if: "failure()", suspend },
+      { if: "failure()", run: "true" },
+    ];
+    return { jobs: { a: { "runs-on": "bash", steps } } };
+  };
+  const apply = async (written: object) => {
+    const annotations = {
+      "kubectl.kubernetes.io/last-applied-configuration": JSON.stringify({ spec: specWith(written) }),
+    };
+    const object = { metadata: { uid: "uid", name: "w", annotations }, spec: specWith({}) };
+    const request = {
+      operation: "CREATE",
+      kind,
+      namespace: "default",
+      object,
+      requester: { username: "u", groups: [] },
+    } as const;
+    const found = lookups({ mayStart: async () => ({ allowed: true }) });
+    return JSON.stringify(await review(request, { lookups: found, controller: "c" }));
+  };
+  expect(await apply({})).toMatch(/admitted.*steps.ask.outcome == 'success'/);
+  expect(await apply({ approvers: null })).toMatch(/invalid.*this key is empty/);
+});

@@ -5,17 +5,21 @@ import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import { jsonEqual } from "#util/json.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
 import { importedFrom } from "#workflows/dialects.ts";
+import { rejectedGateMessages } from "#workflows/gate-conditions.ts";
 import { automaticTrigger } from "#workflows/plain/triggers.ts";
 import { scheduleWarnings } from "#workflows/scheduled-run.ts";
 import { stringConditionMessages } from "#workflows/string-conditions.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
 import { type Check, checkCreatePermission, type Review } from "./check.ts";
+import { droppedApproverErrors } from "./dropped-approvers.ts";
 import { usageWarnings } from "./live-templates.ts";
 import { checkScheduledUse } from "./scheduled-use.ts";
 import { admitted, verdictOf } from "./verdict.ts";
 
 export const checkWorkflow: Check<Workflow> = async (request, { lookups }) => {
   const { spec } = request.object;
+  const dropped = droppedApproverErrors(request.object, request.oldObject);
+  if (dropped.length > 0) return verdictOf(dropped);
   if (jsonEqual(request.oldObject?.spec, spec)) return admitted;
   const errors = await newErrors(request, (workflow) => lookups.inSlices(findingErrors(workflow.spec)));
   if (errors.length > 0) return verdictOf(errors);
@@ -33,6 +37,7 @@ export const checkWorkflow: Check<Workflow> = async (request, { lookups }) => {
     [
       ...changedByYaml(spec),
       ...stringConditionMessages(spec),
+      ...rejectedGateMessages(spec.jobs),
       ...scheduleWarnings(spec),
       ...repositoryWarnings(request),
       ...(await usageWarnings(spec, request.namespace, lookups)),

@@ -1,4 +1,5 @@
 /** The rules for who may approve a gate. */
+
 import { unknownUser } from "#api/identity.ts";
 import type { Approvers } from "#api/kinds/job.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
@@ -6,8 +7,25 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { type FieldError, listOf, under } from "./field-error.ts";
+import { membersOf } from "./written-values.ts";
 
-export function approverErrors({ users = [], groups = [], excludeSubmitter }: Approvers, path: string): FieldError[] {
+/** Rejects keys without a value, which a template leaves behind if its variable is missing. */
+export function emptyApproverErrors(approvers: unknown, path: string): FieldError[] {
+  const emptyMembers = membersOf(approvers).filter(([, value]) => value === null);
+  const paths = approvers === null ? [path] : emptyMembers.map(([key]) => under(path, key));
+  return paths.map((empty) =>
+    invalid(
+      empty,
+      "this key is empty, so it would not restrict who approves the gate",
+      "Set a value, or remove the key.",
+    ),
+  );
+}
+
+export function approverErrors(approvers: Approvers, path: string): FieldError[] {
+  const empty = emptyApproverErrors(approvers, path);
+  if (empty.length > 0) return empty;
+  const { users = [], groups = [], excludeSubmitter } = approvers;
   if (users.length + groups.length === 0 && !excludeSubmitter)
     return [
       invalid(path, "no restriction is specified", "Set users, groups or excludeSubmitter, or remove approvers."),

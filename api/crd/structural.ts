@@ -5,6 +5,7 @@ import type { CelRule } from "../schema.ts";
 export interface Structural {
   description?: string;
   type?: "object" | "array" | "string" | "integer" | "number" | "boolean";
+  nullable?: boolean;
   format?: string;
   enum?: readonly string[];
   pattern?: string;
@@ -33,6 +34,7 @@ export interface Structural {
 const before = [
   "description",
   "type",
+  "nullable",
   "format",
   "enum",
   "pattern",

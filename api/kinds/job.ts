@@ -15,9 +15,17 @@ export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
 const foreign = () =>
   Type.Optional(AnyValue({ description: "Not supported. An object that sets this field is rejected." }));
 
+/** The API server would drop an empty key, and with it a restriction. This option keeps the key, so that the compiler can reject it. */
+const keptIfEmpty = { nullable: true };
+
 const Identities = (description: string) =>
   Type.Optional(
-    AtomicList(Type.String({ minLength: 1, maxLength: maxIdentityLength }), { description, minItems: 1, maxItems: 32 }),
+    AtomicList(Type.String({ minLength: 1, maxLength: maxIdentityLength }), {
+      description,
+      minItems: 1,
+      maxItems: 32,
+      ...keptIfEmpty,
+    }),
   );
 
 const Approvers = Type.Object(
@@ -28,10 +36,14 @@ const Approvers = Type.Object(
       Type.Boolean({
         description:
           "If true, the user who submitted the run cannot approve the gate, and neither can a user who changed its inputs with a Retry.",
+        ...keptIfEmpty,
       }),
     ),
   },
-  { description: "Restricts who may approve the gate. One approval opens it, and it never opens automatically." },
+  {
+    description: "Restricts who may approve the gate. One approval opens it, and it never opens automatically.",
+    ...keptIfEmpty,
+  },
 );
 export type Approvers = Static<typeof Approvers>;
 

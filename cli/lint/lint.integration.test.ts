@@ -273,3 +273,13 @@ test("a Python condition on a string gets a warning that shows the right form", 
   const { code, out } = await lint({ "ci.yaml": joined(runtime, workflow.replace("run: make", step)) });
   expect([code, out]).toEqual([0, expect.stringContaining('write ${{ run.attempt > 1 }} == "true"')]);
 });
+
+test.each([
+  ["{suspend: {approvers: }}", 2, "suspend.approvers: this key is empty"],
+  ["{suspend: {approvers: {users: , excludeSubmitter: true}}}", 2, "approvers.users: this key is empty"],
+  ["{suspend: {message: }, retry: }", 0, ""],
+  ["{name: ask, if: failure(), suspend: {}}\n        - {if: failure(), uses: elsewhere}", 0, 'gate "ask" is rejected'],
+])("the gate %j", async (steps, code, message) => {
+  const text = joined(runtime, workflow.replace("{name: make, run: make}", steps));
+  expect(await lint({ "ci.yaml": text })).toMatchObject({ code, out: expect.stringContaining(message) });
+});

@@ -8,6 +8,7 @@ import { isAlreadyExists } from "#kube/transport.ts";
 import { templatesOf } from "#workflows/collect-templates.ts";
 import { compileWorkflow, workflowErrors } from "#workflows/compile-workflow.ts";
 import type { FieldError } from "#workflows/field-error.ts";
+import { rejectedGateWarnings } from "#workflows/gate-conditions.ts";
 import type { Where } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { stringConditionWarnings } from "#workflows/string-conditions.ts";
@@ -33,9 +34,9 @@ export async function lint(manifests: readonly Manifest[], client: Client): Prom
   const errors: Problem[] = [];
   const sound: Manifest[] = [];
   for (const manifest of manifests.toSorted((a, b) => rankOf(a.resource) - rankOf(b.resource))) {
-    const problems = await refusals(manifest, client);
-    if (problems.length === 0) sound.push(manifest);
-    errors.push(...problems);
+    const admitted = await admit(manifest, client);
+    if (Array.isArray(admitted)) errors.push(...admitted);
+    else sound.push(admitted);
   }
   for (const manifest of sound) errors.push(...together(manifest, sound));
   const doubts = sound.flatMap((manifest) => doubtful(manifest, sound).map((doubt) => fieldProblem(manifest, doubt)));
@@ -50,7 +51,8 @@ export async function lint(manifests: readonly Manifest[], client: Client): Prom
   ];
 }
 
-async function refusals(manifest: Manifest, client: Client): Promise<Problem[]> {
+/** Returns the manifest as the server stores it, which is without empty keys, or the reasons for its rejection. */
+async function admit(manifest: Manifest, client: Client): Promise<Manifest | Problem[]> {
   const { resource, object } = manifest;
   const { namespace } = object.metadata;
   if (namespace !== undefined)
@@ -59,11 +61,11 @@ async function refusals(manifest: Manifest, client: Client): Promise<Problem[]> 
       .create({ metadata: { name: namespace } })
       .catch(ifThere);
   try {
-    await client.of(resource).create(object, { fieldValidation: "Strict" });
-    return [];
+    const stored = await client.of(resource).create(object, { fieldValidation: "Strict" });
+    return { ...manifest, object: { ...object, ...stored, metadata: object.metadata } };
   } catch (error) {
     // The namespace may have been created for an earlier object. Duplicates were reported when the files were read.
-    return isAlreadyExists(error) ? [] : rejectionProblems(manifest, error);
+    return isAlreadyExists(error) ? manifest : rejectionProblems(manifest, error);
   }
 }
 
@@ -97,7 +99,8 @@ function doubtful(manifest: Manifest, all: readonly Manifest[]): FieldError[] {
   // A Runtime that the files do not define probably has the language of the built-in Runtime with its name.
   const languageOf = (name: string) => where.languageOf?.(name) ?? (isBuiltInRuntime(name) ? name : undefined);
   const likely = workflowErrors(spec, where).length === 0 ? workflowErrors(spec, { ...where, languageOf }) : [];
-  return [...likely, ...stringConditionWarnings(spec), ...(compiled.ok ? unquotedWarnings(compiled.plan, where) : [])];
+  const unquoted = compiled.ok ? unquotedWarnings(compiled.plan, where) : [];
+  return [...likely, ...stringConditionWarnings(spec), ...rejectedGateWarnings(jobs), ...unquoted];
 }
 
 function whereIn(all: readonly Manifest[], namespace: string | undefined): Where {

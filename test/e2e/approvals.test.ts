@@ -1,8 +1,8 @@
 /** Tests who may approve a gate, and who may change the code of a run or a schedule. disruption/webhook.test.ts covers an outage. */
-import { beforeAll, expect, test } from "vitest";
-import { workflowActions } from "#api/resources.ts";
-import { installPlatform } from "#test/cluster/platform.ts";
-import { testNamespace } from "#test/cluster/support.ts";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import { installPlatform, release } from "#test/cluster/platform.ts";
+import { adminClient, apply, kubectl, testNamespace } from "#test/cluster/support.ts";
 import { createTeam, otherServer } from "#test/cluster/team.ts";
 
 beforeAll(() => installPlatform());
@@ -41,4 +41,66 @@ test("changing the code of a run or a schedule requires permission to create Wor
   await expect(team.editCalledWorkflow("cy")).rejects.toThrow("scheduled Workflow nightly uses this Workflow");
   await team.editAction("cy", "unused");
   await team.editAction("ann", "scheduled");
+});
+
+test("an artifact input requires permission to create Runs, even if the webhook does not respond", async () => {
+  await using namespace = await testNamespace("artifact-inputs");
+  const team = await createTeam(namespace.name);
+  const admin = adminClient();
+  const metadata = { name: "read", namespace: namespace.name };
+  const jobs = { job: { "runs-on": "bash", steps: [{ suspend: {} }] } };
+  await admin.of(workflows).create({ metadata, spec: { inputs: { data: { type: "artifact" } }, jobs } });
+  const data = {
+    name: "data",
+    driver: "Filesystem",
+    type: "File",
+    location: { filesystem: { path: "other/data" } },
+    sizeBytes: 1,
+    digest: `sha256:${"0".repeat(64)}`,
+  };
+  const run = { metadata, spec: { workflowRef: { name: "read" }, inputs: { data } } };
+  const requests = [
+    () => team.as("ann").of(workflowRuns).create(run),
+    () => team.act("ann", "Retry", { retry: { inputs: { data } } }),
+  ];
+  for (const request of requests) await expect(request()).rejects.toThrow("requires permission to create runs");
+
+  await addUnavailableCopy("artifact-inputs.kruntimes.io", namespace.name);
+  for (const request of requests) {
+    await expect
+      .poll(() => request().catch(String), { timeout: 30_000 })
+      .toContain('failed calling webhook "artifact-inputs.kruntimes.io"');
+  }
+  await team.submit("without-artifact");
+  await team.act("ann", "Stop");
+  await admin.of(workflowRuns).create(run);
+});
+
+/** Other tests need the webhook, so this copies one of its installed rules for one namespace, with a Service that does not exist. */
+async function addUnavailableCopy(rule: string, namespace: string): Promise<void> {
+  const kind = "ValidatingWebhookConfiguration";
+  const installed: { apiVersion: string; webhooks: { name: string }[] } = JSON.parse(
+    await kubectl(["get", kind, release, "-o", "json"]),
+  );
+  const webhook = {
+    ...installed.webhooks.find(({ name }) => name === rule),
+    clientConfig: { service: { namespace, name: "missing" } },
+    namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } },
+  };
+  await apply(
+    JSON.stringify({ apiVersion: installed.apiVersion, kind, metadata: { name: namespace }, webhooks: [webhook] }),
+  );
+  onTestFinished(async () => void (await kubectl(["delete", kind, namespace])));
+}
+
+test("a gate with an empty approvers key is rejected, however kubectl sends it", async () => {
+  await using namespace = await testNamespace("empty-approvers");
+  const input = JSON.stringify({
+    apiVersion: "kruntimes.io/v1alpha1",
+    kind: "Workflow",
+    metadata: { name: "empty", namespace: namespace.name },
+    spec: { jobs: { job: { "runs-on": "bash", steps: [{ suspend: { duration: "1s", approvers: null } }] } } },
+  });
+  for (const command of [["create"], ["apply"], ["apply", "--server-side"]])
+    await expect(kubectl([...command, "-f", "-"], { input })).rejects.toThrow("this key is empty");
 });

@@ -57,6 +57,10 @@ webhooks:
 {{- end }}
 {{- /* Users who can create WorkflowRuns pass these checks anyway, so an outage of the webhook does not block them. */}}
 {{- $cannotRun := dict "name" "cannot-create-runs" "expression" "!authorizer.group('kruntimes.io').resource('workflowruns').namespace(request.namespace).check('create').allowed()" }}
+{{- /* An input that is a map is an artifact reference, which requires permission to create Runs. */}}
+{{- $hasArtifact := "has(%[1]s) && %[1]s.exists(name, type(%[1]s[name]) == map)" }}
+{{- $passesArtifact := printf "(%s) || (has(object.spec.retry) && %s)" (printf $hasArtifact "object.spec.inputs") (printf $hasArtifact "object.spec.retry.inputs") }}
+{{- $cannotRead := dict "name" "cannot-read-artifacts" "expression" "!authorizer.group('kruntimes.io').resource('runs').namespace(request.namespace).check('create').allowed()" }}
 {{- $webhooks = concat $webhooks (list
   (dict "name" "schedules.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows")
     "matchConditions" (list $changed (dict "name" "has-triggers" "expression" "'on' in object.spec || 'true' in object.spec")))
@@ -66,6 +70,8 @@ webhooks:
     "matchConditions" (list (dict "name" "has-inputs" "expression" "has(object.spec.retry) && has(object.spec.retry.inputs)") $cannotRun))
   (dict "name" "skip-jobs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "workflowactions")
     "matchConditions" (list (dict "name" "is-skip" "expression" "object.spec.action == 'Skip'") $cannotRun))
+  (dict "name" "artifact-inputs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "workflowruns" "workflowactions")
+    "matchConditions" (list (dict "name" "passes-an-artifact" "expression" $passesArtifact) $cannotRead))
   (dict "name" "saved-workspaces.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "persistentworkspaces")
     "matchConditions" (list (dict "name" "saves-or-restores" "expression" "request.operation == 'CREATE' ? has(object.spec.restoreFrom) : object.spec.?save != oldObject.spec.?save")))
   (dict "name" "inline-jobs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "UPDATE") "resources" (list "workflowruns")
