@@ -325,8 +325,8 @@ const action = {
     "Wait for it to finish, or stop it with krt workflow stop NAME.",
   ],
   NothingToResume: [
-    "The run is not suspended, and no gate is waiting.",
-    "Select a gate that is waiting. If the run has not reached the gate yet, try again later.",
+    "The run is not suspended, and no selected gate is waiting. A gate that asks again has a new startTime.",
+    "Review the current requests with krt workflow get NAME, because a gate that asks again needs a new command. If the run has not reached the gate yet, try again later.",
   ],
   ApprovalDenied: [
     "The gate does not accept this approval.",
@@ -351,7 +351,7 @@ const action = {
   ],
   InvalidNodeFieldSelector: [
     "The selector is malformed or uses an unknown field.",
-    "Use the fields name, job, step, displayName, phase or type, with the operator = or !=.",
+    "Use the fields name, job, step, displayName, phase, type or startTime, with the operator = or !=.",
   ],
   InvalidOutputParameters: [
     "The supplied outputs are not valid for the gate or the skipped job.",

@@ -1,9 +1,12 @@
 /** The selectable fields of a node, which is a job, step or gate of a WorkflowRun. */
-export const nodeFields = ["name", "job", "step", "displayName", "phase", "type"] as const;
+export const nodeFields = ["name", "job", "step", "displayName", "phase", "type", "startTime"] as const;
 export type NodeField = (typeof nodeFields)[number];
 
 /** A job or step as selectors see it. Fields that do not apply are empty. */
-export type Node = Readonly<Record<NodeField, string>>;
+export type Node = Readonly<Record<Exclude<NodeField, "startTime">, string>> & {
+  /** When a gate began to wait, which distinguishes its requests for approval. */
+  readonly startTime?: string;
+};
 
 interface Term {
   readonly field: NodeField;
@@ -50,7 +53,7 @@ export function parseNodeFieldSelector(text: string): ParsedSelector {
 
 /** Whether every term holds for the node. */
 export function matchesNode(selector: NodeFieldSelector, node: Node): boolean {
-  return selector.every(({ field, equal, value }) => (node[field] === value) === equal);
+  return selector.every(({ field, equal, value }) => ((node[field] ?? "") === value) === equal);
 }
 
 function splitAtCommas(text: string): string[] {

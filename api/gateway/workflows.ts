@@ -36,6 +36,9 @@ export const Gate = Model("Gate", "A step that is waiting for approval.", {
   job: Text("The ID of the job."),
   step: Text("The ID of the step."),
   message: Type.Optional(Text("The message for the approver.")),
+  selector: Type.Optional(
+    Text("A node field selector for this request only. It no longer matches if the gate asks again."),
+  ),
 });
 export type Gate = Infer<typeof Gate>;
 

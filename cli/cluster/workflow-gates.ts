@@ -4,6 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
 import { defaultGateMessage } from "#api/workflow-phases.ts";
 import { printable } from "#sdk/text.ts";
+import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import type { Gate } from "#sdk/workflows/gates.ts";
 import { type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
 import type { WholeRun } from "#sdk/workflows/watch-run.ts";
@@ -23,9 +24,11 @@ function waitingGates(run: WorkflowRun, used: UsedRuns, callers: readonly string
     if (child !== undefined) return waitingGates(child, used, path);
     return (status.steps ?? [])
       .filter(({ phase }) => phase === "Suspended")
-      .map(({ name: step, message = "" }) => {
-        const key = `${run.metadata.uid}/${job}/${status.attempt}/${step}`;
-        return { run, job, step, message, key, label: [...path, step].join("/") };
+      .map((gate) => {
+        const { name: step, message = "" } = gate;
+        const selector = gateSelector(job, gate);
+        const key = `${run.metadata.uid}/${selector}`;
+        return { run, job, step, message, selector, key, label: [...path, step].join("/") };
       });
   });
 }
@@ -44,7 +47,7 @@ export async function gateOutputs(
   return Object.entries(steps?.find(({ name }) => name === step)?.suspend?.outputs ?? {});
 }
 
-const shellWord = (text: string) => (/^[\w./=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+const shellWord = (text: string) => (/^[\w./=,:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 /** @param flags additional flags for the command that approves the gate */
 export async function describeGate(
@@ -52,7 +55,7 @@ export async function describeGate(
   context: GateContext,
   flags: readonly string[] = [],
 ): Promise<string[]> {
-  const { run, job, step, label, message } = gate;
+  const { run, selector, label, message } = gate;
   // Without the Workflow, the command is still useful, because a Resume reports which required output is missing.
   const outputs = await gateOutputs(gate, context).catch(() => []);
   // The default of a choice is often "no", so the command leaves every choice to the approver.
@@ -60,7 +63,7 @@ export async function describeGate(
   // A gate in a called Workflow belongs to the child run, so resuming the parent would not open it.
   const words = [
     ...["workflow", "resume", run.metadata.name, "-n", run.metadata.namespace ?? "", ...flags],
-    ...["--node-field-selector", `name=${job}/${step}`],
+    ...["--node-field-selector", selector],
     ...asked.flatMap(([name]) => ["--set-output", `${name}=VALUE`]),
   ];
   return [

@@ -265,7 +265,7 @@ async function act(
       return undefined;
     } catch (error) {
       throw error instanceof ActionError
-        ? await actionError(name, action, error, cluster)
+        ? await actionError(name, action, error, cluster, flags.nodeFieldSelector)
         : await admissionError(error, cluster);
     }
   });
@@ -371,6 +371,7 @@ async function actionError(
   verb: WorkflowActionVerb,
   error: ActionError,
   cluster: ClusterContext,
+  selector: string | undefined,
 ): Promise<CliError> {
   const { code, reason, action } = error;
   const which = action === undefined ? "" : ` (WorkflowAction ${action})`;
@@ -380,7 +381,7 @@ async function actionError(
       ? "Use --no-wait, or ask for permission to get and watch workflowactions."
       : code === "NotFound"
         ? await missingAdvice(name, cluster)
-        : filledIn(adviceAfter(verb, reason), await runToAdvise(name, reason, cluster), error);
+        : filledIn(adviceAfter(verb, reason, selector), await runToAdvise(name, reason, cluster), error);
   return new CliError(`${verb} of ${name}: ${why}${which}`, {
     exitCode: exitCodeOf[code],
     cause: error,
@@ -388,8 +389,11 @@ async function actionError(
   });
 }
 
-function adviceAfter(verb: WorkflowActionVerb, reason: string | undefined): string | undefined {
-  if (verb === "Skip" && reason === "InvalidOutputParameters") return "Set each output with --set-output OUTPUT=VALUE.";
+function adviceAfter(verb: WorkflowActionVerb, reason: string | undefined, selector = ""): string | undefined {
+  // The command in the general advice would not name the request that the user reviewed.
+  const namesRequest = selector.includes("startTime");
+  if ((verb === "Skip" || namesRequest) && reason === "InvalidOutputParameters")
+    return "Set each output with --set-output OUTPUT=VALUE.";
   // The message explains a collision, and the general advice to delete the other object would destroy a run.
   return reason === "NameCollision" ? undefined : adviceFor(reason);
 }

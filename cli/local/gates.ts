@@ -62,8 +62,7 @@ async function question(
   { cluster, env }: GatePromptDeps,
   signal: AbortSignal,
 ): Promise<Pick<ActionRequest, "action" | "parameters"> | undefined> {
-  const { job, step, message } = gate;
-  const nodeFieldSelector = `name=${job}/${step}`;
+  const { job, step, message, selector: nodeFieldSelector } = gate;
   let word: string | undefined = "";
   while (word !== undefined && !/^\s*[yn]/i.test(word))
     word = await env.ask(`${job}/${step}: ${printable(message)}. Continue? [y/n] `, signal);

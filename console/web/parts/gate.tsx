@@ -1,4 +1,5 @@
 import { useId, useState } from "preact/hooks";
+import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { ask, pathTo } from "../browser/api.ts";
@@ -17,7 +18,7 @@ export function Gates({ jobs, ...shared }: Omit<Props, "job" | "step"> & { reado
   const gates = jobs.flatMap((job) =>
     job.steps
       .filter(({ phase }) => phase === "Suspended")
-      .map((step) => <Gate key={`${job.path} ${job.attempts} ${step.path}`} job={job} step={step} {...shared} />),
+      .map((step) => <Gate key={`${job.path} ${step.path} ${step.startTime}`} job={job} step={step} {...shared} />),
   );
   if (gates.length === 0) return null;
   return (
@@ -44,7 +45,7 @@ interface Props {
 function Gate({ job, step, mayAct, isLoading }: Props) {
   const { namespace = "", name } = job.owner.metadata;
   const { answers = {} } = step;
-  const nodeFieldSelector = `name=${job.id}/${step.name}`;
+  const nodeFieldSelector = gateSelector(job.id, step);
   // Only the definition of the gate lists its values.
   const isDefined = step.chart === "step-gate";
   const isUnavailable = !isDefined && !isLoading;

@@ -40,6 +40,19 @@ test("a gate suspends its job but not the run, and waits until it is resumed", a
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
 });
 
+test("an answer that names a request does not apply after the gate has asked again", async () => {
+  const currentRequest = async () => `name=deploy/approve,startTime=${(await stepOf("deploy"))?.startTime}`;
+  await world.run("ci", { deploy: deploy(okByDefault) });
+  const first = await currentRequest();
+  const rejection = { stop: { nodeFieldSelector: first } };
+  expect(await world.ask("ci", "Stop", rejection)).toMatchObject({ phase: "Succeeded" });
+  await world.plane.elapse(1);
+  await world.ask("ci", "Retry");
+  expect(await world.ask("ci", "Resume", select(first))).toMatchObject({ reason: "NothingToResume" });
+  expect(await world.ask("ci", "Stop", rejection)).toMatchObject({ reason: "NothingToStop" });
+  expect(await world.ask("ci", "Resume", select(await currentRequest()))).toMatchObject({ phase: "Succeeded" });
+});
+
 test("a supplied output reaches the steps after the gate", async () => {
   await world.run("ci", { deploy: deploy(ok) });
   const answer = await world.ask("ci", "Resume", select("name=deploy/approve", { ok: "no" }));

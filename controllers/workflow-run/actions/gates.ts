@@ -30,9 +30,17 @@ export function activeGates({ context }: WorkflowRunSnapshot, plan: WorkflowPlan
     for (const step of stepsOf(jobPlan)) {
       const { name, index } = step;
       const work = gateOf(step);
-      const { phase, gate } = job.steps?.[index] ?? {};
+      const { phase, gate, startTime = "" } = job.steps?.[index] ?? {};
       if (work === undefined || phase !== "Suspended") continue;
-      const node = { name: `${jobId}/${name}`, job: jobPlan.id, step: name, displayName: name, phase, type: "Gate" };
+      const node = {
+        name: `${jobId}/${name}`,
+        job: jobPlan.id,
+        step: name,
+        displayName: name,
+        phase,
+        type: "Gate",
+        startTime,
+      };
       found.push({ jobId, index, work, node, deadline: gate?.deadline });
     }
   }

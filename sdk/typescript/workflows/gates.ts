@@ -3,6 +3,7 @@ import { workflowRuns } from "#api/resources.ts";
 import { createInformer } from "#kube/informer.ts";
 import type { Logger } from "#kube/ports.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 
 /** A step that waits for a Resume. */
 export interface Gate {
@@ -10,6 +11,7 @@ export interface Gate {
   readonly job: string;
   readonly step: string;
   readonly message: string;
+  readonly selector: string;
 }
 
 /**
@@ -39,12 +41,19 @@ export function watchGates(
 
 /** Returns the waiting gates by a unique key. */
 function gatesOf(run: WorkflowRun | undefined): Map<string, Gate> {
-  const all = Object.entries(run?.status?.jobs ?? {}).flatMap(([job, { steps = [], attempt }]) =>
-    steps.flatMap(({ name: step, phase, message = "" }) =>
-      run && phase === "Suspended"
-        ? [[`${run.metadata.uid}/${job}/${attempt}/${step}`, { run, job, step, message }] as const]
-        : [],
-    ),
-  );
-  return new Map(all);
+  const gates = new Map<string, Gate>();
+  if (run === undefined) return gates;
+  for (const [job, { steps = [] }] of Object.entries(run.status?.jobs ?? {})) {
+    for (const step of steps.filter(({ phase }) => phase === "Suspended")) {
+      const selector = gateSelector(job, step);
+      gates.set(`${run.metadata.uid}/${selector}`, {
+        run,
+        job,
+        step: step.name,
+        message: step.message ?? "",
+        selector,
+      });
+    }
+  }
+  return gates;
 }

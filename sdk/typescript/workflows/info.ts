@@ -1,10 +1,12 @@
 /** Converts a WorkflowRun to the view that the SDK returns. */
+
 import { isFromArchive } from "#api/archive-api.ts";
 import type { JobInfo, StepInfo, WorkflowRunInfo } from "#api/gateway/workflows.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
 import { pick } from "#sdk/pick.ts";
+import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 
 const stepOf = (step: StepStatus): StepInfo => ({
   ...pick(step, "name", "phase", "reason", "message", "exitCode"),
@@ -43,6 +45,7 @@ export function workflowRunInfoOf(run: WorkflowRun): WorkflowRunInfo {
           name: `${job}/${step.name}`,
           job,
           step: step.name,
+          selector: gateSelector(job, step),
           ...pick(step, "message"),
         })),
     ),

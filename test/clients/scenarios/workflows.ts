@@ -113,7 +113,13 @@ export const scenarios: Scenarios = {
     await store(admin, called, { jobs: { deploy: { "runs-on": runtime, steps } } });
     const { name } = await client.submitWorkflow({ jobs: { release: { uses: called } } });
     const { workflowRun: child = "", ...gate } = (await client.waitForGate(name)) ?? {};
-    expect(gate).toEqual({ name: "deploy/approve", job: "deploy", step: "approve", message: "Deploy?" });
+    expect(gate).toEqual({
+      name: "deploy/approve",
+      job: "deploy",
+      step: "approve",
+      message: "Deploy?",
+      selector: expect.stringMatching(/^name=deploy\/approve,startTime=\d/),
+    });
 
     const approve = (region: string) =>
       client.resumeWorkflowRun(child, { gate: "deploy/approve", outputs: { region } });

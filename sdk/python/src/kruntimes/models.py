@@ -324,6 +324,8 @@ class Gate:
     """The ID of the step."""
     message: str | None = None
     """The message for the approver."""
+    selector: str | None = None
+    """A node field selector for this request only. It no longer matches if the gate asks again."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Self:
@@ -334,6 +336,7 @@ class Gate:
             job=value["job"],
             step=value["step"],
             message=value.get("message"),
+            selector=value.get("selector"),
         )
 
 

@@ -167,7 +167,7 @@ def info_of(run: Mapping[str, Any]) -> WorkflowRunInfo:
             "jobs": {name: _job_of(job) for name, job in jobs.items()},
             **({"jobsIncomplete": True} if "jobDetails" in status else {}),
             "gates": [
-                {**step, "workflowRun": metadata["name"], "name": f"{name}/{step['name']}", "job": name, "step": step["name"]}
+                _gate_of(metadata["name"], name, step)
                 for name, job in jobs.items()
                 for step in job.get("steps", [])
                 if step["phase"] == "Suspended" and step.get("reason") == "WaitsForResume"
@@ -179,6 +179,12 @@ def info_of(run: Mapping[str, Any]) -> WorkflowRunInfo:
             ],
         }
     )
+
+
+def _gate_of(run: str, job: str, step: Mapping[str, Any]) -> dict[str, Any]:
+    name = f"{job}/{step['name']}"
+    selector = f"name={name},startTime={step['startTime']}" if "startTime" in step else f"name={name}"
+    return {**step, "workflowRun": run, "name": name, "job": job, "step": step["name"], "selector": selector}
 
 
 def _job_of(job: Mapping[str, Any]) -> dict[str, Any]:
