@@ -1,5 +1,6 @@
 import { isKind } from "#api/crd/kinds.ts";
 import { formatFieldError } from "#api/field-error.ts";
+import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { AdmissionRequest, AdmissionRule, MutationRule, UserInfo, Violation } from "#apiserver/index.ts";
 import type { Clock } from "#kube/ports.ts";
@@ -41,9 +42,10 @@ export function localAdmission(
   }
 }
 
-/** Records the identities that gates use. `krt local run` and the gateway act for the token's user without sending the token. */
+/** Records who acts on a workflow. `krt local run` and the gateway act for the token's user without sending the token. */
 export const localMutation: MutationRule = ({ kind, namespace, object, oldObject, userInfo = tokenUser, warn }) => {
-  if (kind !== "WorkflowRun" && kind !== "WorkflowAction") return [];
+  const isExec = kind === "Run" && (object as Partial<KubeObject>).metadata?.labels?.[labels.exec] !== undefined;
+  if (kind !== "WorkflowRun" && kind !== "WorkflowAction" && !isExec) return [];
   const create: Review = { operation: "CREATE", kind, namespace, object: object as KubeObject, requester: userInfo };
   const request: Review = oldObject ? { ...create, operation: "UPDATE", oldObject } : create;
   const { patch, warnings } = recordIdentity(request, controllerUser.username);

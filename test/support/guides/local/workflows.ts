@@ -73,6 +73,13 @@ export const workflows: readonly BlockTest[] = [
     script: (block) => `${githubProject}export GITHUB_TOKEN=made-up; echo made-up > token.txt\n${block}`,
     output: "...Succeeded...\nsecret/token-example created",
   },
+  {
+    page: "docs/reference/expressions.md",
+    contains: "TITLE<<",
+    replace: { '>> "$KRUNTIME_ENV"': '| tee -a "$KRUNTIME_ENV"' },
+    script: asStep,
+    output: "...| TITLE<<...\n...| a $(b) c",
+  },
   { page: "docs/reference/expressions.md", contains: "bash -c", script: asStep, output: "...| a $(b) c" },
   { page: "docs/reference/expressions.md", contains: "jq --arg", script: asStep, output: '..."title": "a $(b) c"' },
   {
