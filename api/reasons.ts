@@ -342,12 +342,12 @@ const action = {
     "List the jobs with krt workflow get NAME, and select a failed job with --job.",
   ],
   CannotSkipJob: [
-    "A selected job has a gate that a Skip action must not pass, or depends on another selected job. Nothing was changed.",
+    "A selected job has a gate that a Skip action must not pass, or depends on a job that is also selected or must run again. Nothing was changed.",
     "To run the job again instead, use krt workflow retry NAME.",
   ],
   CannotContinueJob: [
     "A Retry with fromFailedStep includes a job that cannot continue from its failed step. Nothing was changed.",
-    "To repeat all steps of the failed jobs, use krt workflow retry NAME. To continue only the other jobs, select them with --node-field-selector.",
+    "To repeat all steps of the failed jobs, use krt workflow retry NAME. To continue only the other jobs, select them with --node-field-selector. If a cleanup step or job has undone nothing, add --ignore-cleanup.",
   ],
   InvalidNodeFieldSelector: [
     "The selector is malformed or uses an unknown field.",

@@ -168,6 +168,7 @@ export const PreviewRequest = Closed({
       restartSuccessful: Type.Optional(Flag("Whether the selected jobs run again even if they succeeded.")),
       failedItems: Type.Optional(Flag("Whether batch jobs keep their successful items.")),
       fromFailedStep: Type.Optional(Flag("Whether jobs keep their finished steps.")),
+      ignoreCleanup: Type.Optional(Flag("Whether jobs keep those steps even after a cleanup step or job has run.")),
     }),
   ),
   skip: Type.Optional(

@@ -174,6 +174,8 @@ spec:
                   x-kubernetes-validations:
                     - rule: "!has(self.restartSuccessful) || !self.restartSuccessful || has(self.nodeFieldSelector)"
                       message: restartSuccessful requires nodeFieldSelector
+                    - rule: "!has(self.ignoreCleanup) || !self.ignoreCleanup || (has(self.fromFailedStep) && self.fromFailedStep)"
+                      message: ignoreCleanup requires fromFailedStep
                   properties:
                     nodeFieldSelector:
                       description: Field selector that matches jobs and steps, for example `name=deploy/approve`.
@@ -187,6 +189,9 @@ spec:
                       type: boolean
                     fromFailedStep:
                       description: If true, a failed or stopped job keeps its workspace and its finished steps, and continues with the first step that did not succeed. The Retry fails if such a job would have to repeat a finished step.
+                      type: boolean
+                    ignoreCleanup:
+                      description: If true, `fromFailedStep` continues a job even if a cleanup step, or a cleanup job without `undoes`, has run after the failure. Set it only if the cleanup left the finished work in place.
                       type: boolean
                     inputs:
                       description: New values for inputs, by name. They apply to this attempt and to later attempts.

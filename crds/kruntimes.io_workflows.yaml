@@ -162,6 +162,9 @@ spec:
                       needs:
                         description: Jobs that must succeed before this job starts, as a single job ID or a list of IDs.
                         x-kubernetes-preserve-unknown-fields: true
+                      undoes:
+                        description: Dependencies whose work this job reverses, as a single job ID or a list of IDs. A Retry or a Skip repeats them if their work is needed again. An empty list specifies that the job reverses nothing.
+                        x-kubernetes-preserve-unknown-fields: true
                       if:
                         description: Condition under which the job or step runs, as an expression or a boolean.
                         x-kubernetes-preserve-unknown-fields: true

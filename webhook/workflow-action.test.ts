@@ -66,10 +66,10 @@ test("what cannot be known at admission is left to the controller", async () => 
   expect(await errors(action({ other: 1 }, { uid: "another" }), run)).toBe("admitted");
 });
 
-test("neither an action without inputs nor an update looks anything up", async () => {
-  const deps = { controller, lookups: lookups({}) };
+test("neither an update nor a Retry without inputs by a user who may create runs looks up the run", async () => {
+  const deps = { controller, lookups: lookups({ mayStart: async () => ({ allowed: true }) }) };
   const admitted = { kind: "admitted" };
-  const asked = { kind: "WorkflowAction", namespace: "n" } as const;
+  const asked = { kind: "WorkflowAction", namespace: "n", requester } as const;
   expect(await review({ ...asked, operation: "CREATE", object: action({}) }, deps)).toMatchObject(admitted);
   const object = action({ other: 1 });
   expect(await review({ ...asked, operation: "UPDATE", object, oldObject: object }, deps)).toMatchObject(admitted);
@@ -116,4 +116,65 @@ test.each<[string, Lookups["mayStart"]]>([
   };
   const request = { operation: "CREATE", kind: "WorkflowAction", namespace: "n", object, requester } as const;
   expect(await review(request, { controller, lookups: lookups({ mayStart }) })).toMatchObject({ kind });
+});
+
+const ask = "suspend: {approvers: {users: [ann]}}";
+const gate = `gate: {steps: [{${ask}}]}`;
+const byOutput = `gate: {needs: a, if: "jobs.a.outputs.risk == 'high'", steps: [{${ask}}]}`;
+
+test.each<[string, string, "nothing" | "force" | "any input" | "any Retry"]>([
+  ["has no condition", `${gate}, b: {needs: gate, if: inputs.force}`, "nothing"],
+  ["has no approvers", "gate: {steps: [{if: inputs.force, suspend: {}}]}", "nothing"],
+  [
+    "is checked by a later job",
+    `${gate}, b: {needs: gate, if: "always() && needs.gate.result == 'success'"}`,
+    "nothing",
+  ],
+  ["has the input in its if", `gate: {steps: [{if: "!inputs.FORCE", ${ask}}]}`, "force"],
+  ["reads it through env", `gate: {env: {F: "\${{ inputs.force }}"}, steps: [{if: env.F, ${ask}}]}`, "force"],
+  ["is in a tolerated job", `gate: {continue-on-error: "\${{ inputs.force }}", steps: [{${ask}}]}`, "force"],
+  ["is in a matrix", `gate: {strategy: {matrix: "\${{ fromJSON(inputs.force) }}"}, steps: [{${ask}}]}`, "force"],
+  [
+    "is in a called Workflow",
+    'a: {uses: inner, with: {ask: "${{ inputs.force }}", v: "${{ inputs.version }}"}}',
+    "force",
+  ],
+  ["a later step can pass", `gate: {steps: [{${ask}}, {if: success() || inputs.force, run: x}]}`, "force"],
+  ["a later job can pass", `${gate}, b: {needs: gate, if: success() || inputs.force}`, "force"],
+  [
+    "an earlier job can skip",
+    `a: {if: inputs.force}, gate: {needs: a, steps: [{${ask}}]}, b: {needs: gate, if: "!failure()"}`,
+    "force",
+  ],
+  ["depends on an output", `a: {}, ${byOutput}`, "any input"],
+  [
+    "depends on an answer that anyone can give",
+    `a: {steps: [{suspend: {outputs: {risk: {}}}}]}, ${byOutput}`,
+    "any Retry",
+  ],
+  ["depends on the attempt", `gate: {steps: [{if: run.attempt == 1, ${ask}}]}`, "any Retry"],
+])("the permission to retry a run with a gate that %s", async (_, jobs, restricted) => {
+  const spec = parse(`{inputs: {version: {}, force: {}}, jobs: {${jobs}}}`);
+  const inner = {
+    metadata: { name: "inner", uid: "i" },
+    spec: parse(`jobs: {a: {steps: [{if: inputs.ask, ${ask}}]}}`),
+  };
+  const found = lookups({
+    workflowRun: async () => run,
+    snapshot: async () => withUid(snapshotOf(run, { ...workflow, spec }, { workflows: [inner], actions: [] })),
+    mayStart: async () => ({ allowed: false, why: "" }),
+  });
+  const request = { operation: "CREATE", kind: "WorkflowAction", namespace: "n", requester } as const;
+  const verdicts = await Promise.all(
+    [{ force: "yes" }, ordinary, {}].map((inputs) =>
+      review({ ...request, object: action(inputs) }, { controller, lookups: found }),
+    ),
+  );
+  const expected = {
+    nothing: "admitted admitted admitted",
+    force: "forbidden admitted admitted",
+    "any input": "forbidden forbidden admitted",
+    "any Retry": "forbidden forbidden forbidden",
+  };
+  expect(verdicts.map(({ kind }) => kind).join(" ")).toBe(expected[restricted]);
 });

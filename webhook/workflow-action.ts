@@ -5,6 +5,7 @@ import { snapshotName } from "#api/names.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
 import { jsonEqual } from "#util/json.ts";
 import { codeInputs } from "#workflows/code-inputs.ts";
+import { gateSwitches } from "#workflows/gate-switches.ts";
 import { compileInputs } from "#workflows/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { givenInputs, overrideInputs } from "#workflows/run-inputs.ts";
@@ -16,14 +17,21 @@ import { admitted, verdictOf } from "./verdict.ts";
 
 /**
  * Validates the inputs of a Retry against the WorkflowRun's frozen Workflow, if it is available, and checks the permission to
- * change them. The controller checks everything else about the target when it applies the action.
+ * change code or switch off a gate. The controller checks everything else about the target when it applies the action.
  */
 export const checkWorkflowAction: Check<WorkflowAction> = async (request, { lookups }) => {
   // A Skip bypasses a job, and its outputs can select code.
   if (request.object.spec.action === "Skip")
     return checkCreatePermission("a Skip action", "workflowruns", request, lookups);
   const { workflowRef, retry: { inputs = {} } = {} } = request.object.spec;
-  if (Object.keys(inputs).length === 0) return admitted;
+  if (request.object.spec.action !== "Retry") return admitted;
+  if (Object.keys(inputs).length === 0) {
+    return checkRunPermissionIf(request, lookups, async () => {
+      const target = (await liveTarget(request, lookups)) ?? (await archivedTarget(request, lookups));
+      // The controller rejects a Retry of a run that is missing or has only just started.
+      return target && findPrivilegedChange(target, inputs);
+    });
+  }
   const live = await liveTarget(request, lookups);
   if (live !== undefined) {
     const declared = compileInputs(plainTriggers(live.snapshot.workflow?.spec ?? {}).inputs, "").inputs;
@@ -35,13 +43,24 @@ export const checkWorkflowAction: Check<WorkflowAction> = async (request, { look
     // The run could appear before the controller processes the action.
     if (target === undefined)
       return `no started top-level WorkflowRun ${workflowRef.name} was found, so setting spec.retry.inputs`;
-    // Even an input's default is a change, because a given value overrides the run's event.
-    const changed = Object.keys(inputs).filter((name) => !jsonEqual(inputs[name], givenInputs(target.run)[name]));
-    const artifacts = new Map(inputArtifacts(inputs));
-    const [name = changed.find((each) => artifacts.has(each))] = codeInputs(target.snapshot, changed);
-    return name && `spec.retry.inputs.${name} can select code or a cache scope, so changing it`;
+    return findPrivilegedChange(target, inputs);
   });
 };
+
+/** Describes the part of a Retry that requires permission to create WorkflowRuns, if any. */
+function findPrivilegedChange({ run, snapshot }: Target, inputs: Record<string, unknown>): string | undefined {
+  // Even an input's default is a change, because a given value overrides the run's event.
+  const changed = Object.keys(inputs).filter((name) => !jsonEqual(inputs[name], givenInputs(run)[name]));
+  const artifacts = new Map(inputArtifacts(inputs));
+  const [code = changed.find((each) => artifacts.has(each))] = codeInputs(snapshot, changed);
+  if (code !== undefined) return `spec.retry.inputs.${code} can select code or a cache scope, so changing it`;
+  const switches = gateSwitches(snapshot.workflow?.spec ?? { jobs: run.spec.jobs ?? {} }, snapshot);
+  const input = changed.find(switches.usesInput);
+  if (input !== undefined) return `spec.retry.inputs.${input} can switch off a gate with approvers, so changing it`;
+  return switches.canChangeWithoutInputs
+    ? `another attempt can switch off a gate with approvers, so retrying WorkflowRun ${run.metadata.name}`
+    : undefined;
+}
 
 /** A top-level run and its frozen templates. */
 interface Target {
@@ -56,10 +75,8 @@ async function liveTarget(
   const { name, uid } = object.spec.workflowRef;
   const run = await lookups.workflowRun(namespace, name);
   if (run === undefined || (uid && uid !== run.metadata.uid) || controllingWorkflowRun(run)) return undefined;
-  return targetOf(
-    run,
-    run.spec.workflowRef && (await lookups.snapshot(namespace, snapshotName(name, run.metadata.uid))),
-  );
+  const hasSnapshot = run.spec.workflowRef ?? run.status?.snapshotRef;
+  return targetOf(run, hasSnapshot && (await lookups.snapshot(namespace, snapshotName(name, run.metadata.uid))));
 }
 
 async function archivedTarget(
@@ -73,8 +90,9 @@ async function archivedTarget(
 }
 
 function targetOf(run: WorkflowRun, revision: ControllerRevision | undefined): Target | undefined {
-  // A run with inline jobs has no inputs.
-  if (run.spec.workflowRef === undefined) return { run, snapshot: { workflows: [], actions: [] } };
+  // A run with inline jobs has a snapshot only if it uses templates.
+  if (run.spec.workflowRef === undefined && revision === undefined)
+    return { run, snapshot: { workflows: [], actions: [] } };
   const read = revision && readSnapshot(revision, run);
   return read?.ok ? { run, snapshot: read.snapshot } : undefined;
 }

@@ -3,7 +3,7 @@
  * so it works for every syntax. If the source of a value is unclear, every input counts.
  */
 import { isObject } from "#util/json.ts";
-import { splitTemplate } from "./expressions/template.ts";
+import { all, inputsReadBy, type Node, objectsIn, valuesOf } from "./input-flow.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** The inputs of an imported GitHub workflow that override its server, repository, commit or event. */
@@ -12,9 +12,6 @@ const sourceOverride =
 
 /** The inputs of `actions/checkout` that select the code. Actions that wrap it usually have the same inputs. */
 const checkoutInputs = ["github-server-url", "repository", "ref"];
-
-/** Represents every input, or every member of a context. */
-const all = "*";
 
 const includes = (names: ReadonlySet<string>, name: string): boolean =>
   names.has(all) || names.has(name) || sourceOverride.test(name);
@@ -47,8 +44,6 @@ export function codeInputs({ workflow, workflows, actions }: Snapshot, names: re
   return names.filter((name) => includes(selecting, name.toLowerCase()));
 }
 
-type Node = Readonly<Record<string, unknown>>;
-
 /** Returns the images of a job, and the variables that a checkout uses as its defaults. */
 function ownSelectors({ container, services, env }: Node): unknown[] {
   const containers = [container, ...valuesOf(services, () => true)];
@@ -56,52 +51,4 @@ function ownSelectors({ container, services, env }: Node): unknown[] {
     ...containers.map((each) => (isObject(each) ? each.image : each)),
     ...valuesOf(env, (key) => sourceOverride.test(key)),
   ];
-}
-
-/** Follows variables and matrix values back to the inputs. */
-function inputsReadBy(values: readonly unknown[], nodes: readonly Node[]): string[] {
-  const inputs: string[] = [];
-  const references = new Set(referencesIn(values));
-  for (const reference of references) {
-    const [context = "", name = all] = reference.split(".");
-    if (context === "inputs") inputs.push(name);
-    else if (context === "github" || context === "vars") inputs.push(name === all ? all : `${context}_${name}`);
-    else {
-      const maps = nodes.flatMap(({ env, matrix }) =>
-        context === "env" ? [env] : context === "matrix" ? [matrix, Object(matrix).include].flat() : [],
-      );
-      const definitions = maps.flatMap((map) => valuesOf(map, (key) => name === all || key === name));
-      // A step computes the value, and can use any input.
-      if (definitions.length === 0) inputs.push(all);
-      for (const next of referencesIn(definitions)) references.add(next);
-    }
-  }
-  return inputs;
-}
-
-/** Returns what the expressions in a value read, such as `inputs.ref`. A computed member leaves only the context. */
-function referencesIn(value: unknown): string[] {
-  if (typeof value !== "string") return Object.values(value ?? {}).flatMap(referencesIn);
-  const split = splitTemplate(value.toLowerCase());
-  if (!split.ok) return ["inputs"];
-  return split.spans.flatMap(({ source }) => {
-    const code = source
-      .replace(/\['([\w-]+)'\]/g, ".$1")
-      .replace(/'[^']*'/g, "")
-      .replace(/github\.event(\.inputs|(?![.\w]))/g, "inputs");
-    return code.match(/(?<![\w.-])(inputs|github|vars|env|matrix|steps|needs)(\.[\w-]+)?/g) ?? [];
-  });
-}
-
-/** Selects values by their lowercase keys. An expression in place of the map could produce any key. */
-function valuesOf(map: unknown, matches: (key: string) => boolean): unknown[] {
-  if (!isObject(map)) return typeof map === "string" ? [map] : [];
-  return Object.entries(map).flatMap(([key, value]) =>
-    key.includes("${{") || matches(key.toLowerCase()) ? [value] : [],
-  );
-}
-
-function objectsIn(value: unknown): Node[] {
-  if (Array.isArray(value)) return value.flatMap(objectsIn);
-  return isObject(value) ? [value, ...Object.values(value).flatMap(objectsIn)] : [];
 }

@@ -1,3 +1,4 @@
+import { invalid } from "#api/validation/rule.ts";
 import type { Work } from "#util/work.ts";
 import { compileCommon } from "./compile-common.ts";
 import { compileConcurrency } from "./compile-concurrency.ts";
@@ -6,7 +7,7 @@ import { compileStrategy, matrixKeys } from "./compile-strategy.ts";
 import { compileEnv, compileTexts } from "./compile-texts.ts";
 import type { NeededJob } from "./expressions/contexts.ts";
 import { jobScopes } from "./expressions/scopes.ts";
-import { type FieldError, under } from "./field-error.ts";
+import { type FieldError, listOf, under } from "./field-error.ts";
 import { ancestorsOf } from "./graph.ts";
 import type { Workflow } from "./jobs/kind.ts";
 import { compileJobWork, fixedOutputs } from "./jobs/kinds.ts";
@@ -51,6 +52,7 @@ export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work
     needs,
     ancestors: ancestorsOf(id, graph),
     dependents: graph.dependents.get(id) ?? [],
+    ...(job.undoes && { undoes: job.undoes }),
     ...common,
     ...group,
     env,
@@ -61,6 +63,7 @@ export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work
   const errors = [
     ...(job.github === undefined ? [] : [onlyImported(under(path, "github"))]),
     ...(strategy?.errors ?? []),
+    ...undoesErrors(plan),
     ...commonErrors,
     ...groupErrors,
     ...envErrors,
@@ -68,6 +71,15 @@ export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work
     ...outputErrors,
   ];
   return { plan, errors };
+}
+
+function undoesErrors({ id, path, ancestors, undoes = [] }: JobPlan): FieldError[] {
+  const advice = `Add that job to needs, or name one of the job's dependencies: ${listOf(ancestors)}.`;
+  return undoes.flatMap((other, index) =>
+    ancestors.includes(other)
+      ? []
+      : invalid(under(path, "undoes", index), `job "${id}" does not depend on a job "${other}"`, advice),
+  );
 }
 
 /** Describes a job as the expressions of other jobs see it. */

@@ -48,6 +48,31 @@ export const usesStrategy = (job: JobPlan, names: readonly string[]): boolean =>
 export const passesRunAttempt = ({ work }: JobPlan): boolean =>
   anyUses(jobKind(work).templates(work).flatMap(inTemplate), new Set(["attempt"]), "run");
 
+/** Whether one of these values contains `run.attempt` or `job.attempt`. */
+export function usesAttempt(...values: readonly Iterable<Template>[]): boolean {
+  const expressions = values.flatMap((templates) => [...templates]).flatMap(inTemplate);
+  return ["run", "job"].some((context) => anyUses(expressions, new Set(["attempt"]), context));
+}
+
+/** Whether a job reads the outputs of one of these jobs. Any step of a GitHub job can read the outputs of its needs. */
+export function usesOutputs(job: JobPlan, ids: ReadonlySet<string>): boolean {
+  const needs = job.needs.filter((id) => ids.has(id));
+  if (job.github !== undefined) return needs.length > 0;
+  const matrix = job.strategy?.matrix;
+  return anyUsesOutputs([...inJob(job), ...(matrix?.kind === "dynamic" ? inValue(matrix.value) : [])], needs);
+}
+
+/** Whether a job's `if` reads the outputs of one of these needs. */
+export const conditionUsesOutputs = (job: JobPlan, needs: readonly string[]): boolean =>
+  anyUsesOutputs(inCondition(job.if), needs);
+
+function anyUsesOutputs(expressions: readonly Expression[], needs: readonly string[]): boolean {
+  return expressions
+    .flatMap(({ references }) => [...references.values()])
+    .filter(({ path: [context, , member] }) => (context === "needs" || context === "jobs") && member !== "result")
+    .some(({ path: [, id] }) => needs.some((need) => id === undefined || id.toLowerCase() === need.toLowerCase()));
+}
+
 /** Whether a step passes `job.status` to its Action, in `with` or `env`. */
 export const passesJobStatus = ({ env, work }: StepPlan): boolean =>
   anyUses([...inEnv(env), ...stepKind(work).templates(work).flatMap(inTemplate)], new Set(["status"]), "job");

@@ -194,6 +194,8 @@ export interface JobPlan {
   readonly ancestors: readonly string[];
   /** The jobs that list it in their needs. */
   readonly dependents: readonly string[];
+  /** The ancestors whose work it reverses. Absent if the author has not specified them. */
+  readonly undoes?: readonly string[];
   /** Defaults to success(). */
   readonly if?: Condition;
   readonly env: EnvPlan;

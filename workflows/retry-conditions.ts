@@ -28,6 +28,21 @@ export function isCleanupJob(job: JobPlan, jobs: Jobs, values: RunValues): boole
   return situations.some((each) => holds(job, each, values, "Stopped") || holds(job, each, values, "TimedOut"));
 }
 
+/** Whether a job's condition would be true if its dependencies ended in these phases. An undefined phase keeps the last result. */
+export function wouldRun(
+  job: JobPlan,
+  jobs: Jobs,
+  values: RunValues,
+  phaseOf: (id: string) => JobStatus["phase"] | undefined,
+): boolean {
+  const assumed = { ...jobs };
+  for (const id of job.ancestors) {
+    const phase = phaseOf(id);
+    if (phase !== undefined) assumed[id] = { phase, outputs: memberOf(jobs, id)?.outputs ?? {} };
+  }
+  return !isNowExcluded(job, assumed, values);
+}
+
 function holds(job: JobPlan, jobs: Jobs, values: RunValues, stopReason = ""): boolean {
   const contexts = headValues(job, jobs, { ...values, run: { ...values.run, reason: stopReason } });
   const result = job.if && evaluateCondition(job.if, contexts, progressOfNeeds(job, jobs, stopReason !== ""));

@@ -10,6 +10,7 @@ import { matchesNode, type Node, type NodeFieldSelector } from "./node-field-sel
 import { hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
 import { isCleanupJob, isNoLongerExcluded, isNowExcluded } from "./retry-conditions.ts";
 import { stepKind } from "./steps/kinds.ts";
+import { undoneJobs } from "./undone-jobs.ts";
 import { headValues, memberOf } from "./values.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
@@ -46,7 +47,7 @@ type RetrySetResult =
 
 /**
  * Returns the jobs to rerun, by ID and in graph order. These are the jobs that match the selector and did not succeed
- * or never ran, jobs that use a changed input, the gates before those jobs, cleanup jobs, and all jobs that depend on any
+ * or never ran, jobs that use a changed input, the gates before those jobs, cleanup jobs, undone jobs, and all jobs that depend on any
  * of them. A matrix instance is identified by its values. If only the matrix of a job uses a changed
  * input, the instances that remain in the matrix are kept.
  */
@@ -60,20 +61,39 @@ export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): R
     else if (rerun !== undefined) set.set(id, isNowExcluded(job, jobs, choice.values) ? "all" : rerun);
   }
   for (const id of outdatedApprovals(plan, jobs, choice.changed)) set.set(id, "all");
-  const joinsEveryRetry = (job: JobPlan) =>
-    isCleanupJob(job, jobs, choice.values) || isNoLongerExcluded(job, jobs, choice.values);
-  if (set.size > 0) for (const job of plan.jobs.values().filter(joinsEveryRetry)) set.set(job.id, "all");
-  // Every job comes after those that it needs.
-  for (const [id, job] of plan.jobs) if (dependsOnRerun(job, set)) set.set(id, "all");
+  if (set.size > 0) {
+    for (const [id, job] of plan.jobs) if (joinsEveryRetry(job, jobs, choice.values)) set.set(id, "all");
+    addDependentsAndUndone(plan, jobs, choice.values, set);
+  }
   const error = [...wrong].find(([id]) => set.get(id) !== "all");
   if (error !== undefined) return { ok: false, message: error[1] };
   return { ok: true, set: new Map(plan.order.flatMap((id) => entryOf(set, id))) };
 }
 
+function joinsEveryRetry(job: JobPlan, jobs: Jobs, values: RunValues): boolean {
+  // Such a job has nothing left to clean up, unless one of its dependencies runs again.
+  const hasUndoneJobs = Boolean(job.undoes?.length) && memberOf(jobs, job.id)?.phase === "Succeeded";
+  return (isCleanupJob(job, jobs, values) && !hasUndoneJobs) || isNoLongerExcluded(job, jobs, values);
+}
+
+/** A repeated job has dependents, which can need further undone jobs. */
+function addDependentsAndUndone(plan: WorkflowPlan, jobs: Jobs, values: RunValues, set: Map<string, Rerun>): void {
+  // Every job comes after those that it needs.
+  for (const [id, job] of plan.jobs) if (dependsOnRerun(job, set)) set.set(id, "all");
+  const undone = undoneJobs({ plan, jobs, values, set }).filter((id) => set.get(id) !== "all");
+  for (const id of undone) set.set(id, "all");
+  if (undone.length > 0) addDependentsAndUndone(plan, jobs, values, set);
+}
+
 /** Returns the jobs whose gates come before a job that the changed inputs affect, directly or through its dependencies. */
 export function outdatedApprovals(plan: WorkflowPlan, jobs: Jobs, changed: ReadonlySet<string>): string[] {
+  return gatesBefore(plan, jobs, (job) => usesInputs(plan, job, changed) || matrixUsesInputs(job, changed));
+}
+
+/** Returns the jobs with gates that come before a job that uses a new value, or before one of its dependents. */
+export function gatesBefore(plan: WorkflowPlan, jobs: Jobs, usesNewValue: (job: JobPlan) => boolean): string[] {
   const all = [...plan.jobs.values()];
-  const users = all.filter((job) => usesInputs(plan, job, changed) || matrixUsesInputs(job, changed));
+  const users = all.filter(usesNewValue);
   // A gate in a matrix approves one instance, so a change to that matrix alone leaves the approval valid.
   const guards = (gate: string, { id, ancestors }: JobPlan) =>
     ancestors.includes(gate) &&

@@ -309,6 +309,14 @@ export const JobSpec = Type.Object(
         }),
       ),
     ),
+    undoes: Type.Optional(
+      Type.Unsafe<string | string[]>(
+        AnyValue({
+          description:
+            "Dependencies whose work this job reverses, as a single job ID or a list of IDs. A Retry or a Skip repeats them if their work is needed again. An empty list specifies that the job reverses nothing.",
+        }),
+      ),
+    ),
     if: Condition(),
     env: Env(),
     outputs: Type.Optional(

@@ -112,6 +112,12 @@ export const WorkflowActionSpec = Type.Object(
                 "If true, a failed or stopped job keeps its workspace and its finished steps, and continues with the first step that did not succeed. The Retry fails if such a job would have to repeat a finished step.",
             }),
           ),
+          ignoreCleanup: Type.Optional(
+            Type.Boolean({
+              description:
+                "If true, `fromFailedStep` continues a job even if a cleanup step, or a cleanup job without `undoes`, has run after the failure. Set it only if the cleanup left the finished work in place.",
+            }),
+          ),
           inputs: Type.Optional(
             Opaque({
               description: "New values for inputs, by name. They apply to this attempt and to later attempts.",
@@ -125,6 +131,10 @@ export const WorkflowActionSpec = Type.Object(
             {
               rule: "!has(self.restartSuccessful) || !self.restartSuccessful || has(self.nodeFieldSelector)",
               message: "restartSuccessful requires nodeFieldSelector",
+            },
+            {
+              rule: "!has(self.ignoreCleanup) || !self.ignoreCleanup || (has(self.fromFailedStep) && self.fromFailedStep)",
+              message: "ignoreCleanup requires fromFailedStep",
             },
           ],
         },

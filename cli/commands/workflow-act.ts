@@ -31,6 +31,7 @@ interface Flags extends ClusterFlags {
   readonly restartSuccessful?: true;
   readonly failedItems?: true;
   readonly fromFailedStep?: true;
+  readonly ignoreCleanup?: true;
   readonly job?: string;
   readonly allJobs?: true;
   readonly dryRun?: true;
@@ -175,6 +176,7 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       command.option("--all-jobs", "rerun all jobs, including those that succeeded");
       command.option("--restart-successful", "also rerun the selected jobs that succeeded");
       command.option("--from-failed-step", "continue each failed job from its failed step, with its existing files");
+      command.option("--ignore-cleanup", "with --from-failed-step, continue even if a cleanup step or job has run");
       command.option("--failed-items", "in batch jobs, run only the items that failed or did not finish");
       command.option("--set <name=value>", "change the value of an input (repeatable)", pairs);
       command.option(
@@ -317,10 +319,16 @@ function parametersOf(action: WorkflowActionVerb, flags: Flags): Partial<Workflo
   if (action === "Stop" && (nodeFieldSelector !== undefined || message !== undefined)) {
     return { stop: { ...nodes, ...(message !== undefined && { message }) } };
   }
-  const { restartSuccessful, failedItems, fromFailedStep, set: inputs, job, allJobs } = flags;
+  const { restartSuccessful, failedItems, fromFailedStep, ignoreCleanup, set: inputs, job, allJobs } = flags;
+  if (ignoreCleanup && !fromFailedStep) {
+    throw new CliError("--ignore-cleanup requires --from-failed-step", {
+      advice: "Add --from-failed-step, or omit both flags to repeat all steps of the failed jobs.",
+    });
+  }
   const settings = {
     ...(failedItems && { failedItems }),
     ...(fromFailedStep && { fromFailedStep }),
+    ...(ignoreCleanup && { ignoreCleanup }),
     ...(inputs && { inputs }),
   };
   if (job !== undefined || allJobs) {

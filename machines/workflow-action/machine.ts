@@ -167,12 +167,14 @@ export const workflowActionMachine = setup({
       jobIds.length === 0 && !(changedInputs.length > 0 && outputsUseChangedInputs),
     /** A job that would run needs an artifact that no longer exists, or was never produced. */
     anArtifactIsMissing: (_, needed: NeededArtifacts) => findMissingArtifact(needed) !== undefined,
-    /** With `fromFailedStep`, an input changes, or a job passes the attempt number to its Workflow. */
+    /** With `fromFailedStep`, an input changes, or both the finished and the remaining work of a job use the attempt number. */
     aValueWouldChange: (_, retry: facts.Retry) => partial.findChangedValue(retry) !== undefined,
-    /** With `fromFailedStep`, a dependency or the whole matrix of a job runs again. */
+    /** With `fromFailedStep`, a job was undone, or its dependency or its whole matrix runs again. */
     keptWorkIsOutdated: (_, retry: facts.Retry) => partial.findOutdatedWork(retry) !== undefined,
-    /** With `fromFailedStep`, a step has run after the failed step. */
+    /** With `fromFailedStep`, a step has run after the failed step. `ignoreCleanup` overrides this rule, except in a GitHub job. */
     aCleanupStepHasRun: (_, retry: facts.Retry) => partial.findCleanupStep(retry) !== undefined,
+    /** With `fromFailedStep` and without `ignoreCleanup`, a cleanup job that has no `undoes` has run after the failed job. */
+    aCleanupJobHasRun: (_, retry: facts.Retry) => partial.findCleanupJob(retry) !== undefined,
     /** With `fromFailedStep`, a job was stopped or timed out, and its last finished step has a status function. */
     aConditionIsUncertain: (_, retry: facts.Retry) => partial.findUncertainCondition(retry) !== undefined,
     /** With `fromFailedStep`, a job has lost its workspace, its services or its child run. */
@@ -183,6 +185,10 @@ export const workflowActionMachine = setup({
     selectsADependent: (_, request: skip.Skip) => skip.findSelectedDependent(request) !== undefined,
     /** A selected job, or a failed job before it, has a gate that was not approved or that has outputs, at any depth. */
     wouldPassAGate: (_, request: skip.Skip) => skip.findBlockingGate(request) !== undefined,
+    /** A selected job has an approved gate, and a later job would use the supplied values. */
+    valuesAreNotApproved: (_, request: skip.Skip) => skip.findUnapprovedValues(request) !== undefined,
+    /** An earlier job runs again, and a selected job is a matrix instance, has `undoes`, or would hide the new result from later jobs. */
+    aSelectedJobMustRun: (_, request: skip.Skip) => skip.findJobThatMustRun(request) !== undefined,
     /** A supplied output is undeclared or too large, or a job that is not a matrix instance lacks an output. */
     aJobOutputIsInvalid: (_, request: skip.Skip) => skip.findInvalidOutput(request) !== undefined,
     /** Changed inputs would make the run's status grow beyond its limit. */
@@ -349,7 +355,7 @@ export const workflowActionMachine = setup({
             guard: { type: "keptWorkIsOutdated", params: ({ event }) => event },
             target: "Failed",
             actions: reject("CannotContinueJob", partial.findOutdatedWork),
-            description: "Other jobs of the Retry make the finished steps of a job outdated.",
+            description: "Other jobs make the finished steps of a job outdated.",
             meta: { writer: "controller", reason: "CannotContinueJob" },
           },
           {
@@ -357,6 +363,13 @@ export const workflowActionMachine = setup({
             target: "Failed",
             actions: reject("CannotContinueJob", partial.findCleanupStep),
             description: "A cleanup step may have undone the finished steps of its job.",
+            meta: { writer: "controller", reason: "CannotContinueJob" },
+          },
+          {
+            guard: { type: "aCleanupJobHasRun", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("CannotContinueJob", partial.findCleanupJob),
+            description: "A cleanup job may have undone the finished steps of a job.",
             meta: { writer: "controller", reason: "CannotContinueJob" },
           },
           {
@@ -422,6 +435,20 @@ export const workflowActionMachine = setup({
             target: "Failed",
             actions: reject("CannotSkipJob", skip.findBlockingGate),
             description: "A Skip never replaces an approval.",
+            meta: { writer: "controller", reason: "CannotSkipJob" },
+          },
+          {
+            guard: { type: "valuesAreNotApproved", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("CannotSkipJob", skip.findUnapprovedValues),
+            description: "The gate of a skipped job cannot ask about the supplied values.",
+            meta: { writer: "controller", reason: "CannotSkipJob" },
+          },
+          {
+            guard: { type: "aSelectedJobMustRun", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("CannotSkipJob", skip.findJobThatMustRun),
+            description: "A job cannot stay skipped while an earlier job runs again.",
             meta: { writer: "controller", reason: "CannotSkipJob" },
           },
           {

@@ -8,10 +8,19 @@ export interface WorkspaceFacts {
   readonly awaitsFirstRun?: boolean;
 }
 
+/** Where a job uses `run.attempt` or `job.attempt`. */
+export interface AttemptUse {
+  readonly finishedStep?: string | undefined;
+  /** A remaining step or an output of the job uses it. */
+  readonly isUsedLater: boolean;
+}
+
 interface StepFacts {
   /** Absent if the workspace is deleted. */
   readonly workspace?: WorkspaceFacts | undefined;
   readonly hasServices: boolean;
+  readonly isGithubJob: boolean;
+  readonly attemptUse: AttemptUse;
   /** A step that ran after the failed step. */
   readonly laterStep?: string | undefined;
   /** The last finished step of a job or an Action that was stopped or timed out, if its `if` has a status function. */
@@ -35,24 +44,44 @@ export interface PartialJob {
   /** A dependency that is in the retry set. */
   readonly reopenedNeed?: string | undefined;
   readonly isWholeMatrixReopened: boolean;
+  /** A job that has run after this job, and names it in `undoes`. */
+  readonly undoneBy?: string | undefined;
+  /** A job that has run after this job, has a status function in its `if`, and has no `undoes`. */
+  readonly cleanupJob?: string | undefined;
   readonly steps?: StepFacts;
   readonly call?: CallFacts;
 }
 
-type Rule = (job: PartialJob) => string | undefined;
+type Rule = (job: PartialJob, ignoreCleanup?: boolean) => string | undefined;
 
-const changedValue: Rule = ({ hasChangedInputs, call }) => {
+const changedValue: Rule = ({ hasChangedInputs, steps, call }) => {
   if (hasChangedInputs) return "the Retry changes an input";
+  const { finishedStep, isUsedLater } = steps?.attemptUse ?? {};
+  if (finishedStep !== undefined && isUsedLater)
+    return `step "${finishedStep}" used run.attempt or job.attempt, and the rest of the job would get another value`;
   return call?.passesRunAttempt ? "it passes run.attempt to its Workflow" : undefined;
 };
 
-const outdatedWork: Rule = ({ reopenedNeed, isWholeMatrixReopened }) => {
+const outdatedWork: Rule = ({ reopenedNeed, isWholeMatrixReopened, undoneBy }) => {
+  if (undoneBy !== undefined) return `job "${undoneBy}" has undone it`;
   if (reopenedNeed !== undefined) return `it needs job "${reopenedNeed}", which runs again`;
-  return isWholeMatrixReopened ? "its whole matrix runs again as a cleanup job" : undefined;
+  return isWholeMatrixReopened ? "its whole matrix runs again" : undefined;
 };
 
-const cleanupStep: Rule = ({ steps }) =>
-  steps?.laterStep && `the later step "${steps.laterStep}" has run, and may have undone earlier steps`;
+const overrideAdvice = "if it has undone nothing, set ignoreCleanup (--ignore-cleanup)";
+
+const cleanupStep: Rule = ({ steps }, ignoreCleanup) => {
+  if (steps?.laterStep === undefined) return undefined;
+  const why = `the later step "${steps.laterStep}" has run, and may have undone earlier steps`;
+  // The last steps of a GitHub job always remove what its actions have set up.
+  if (steps.isGithubJob) return why;
+  return ignoreCleanup ? undefined : `${why}; ${overrideAdvice}`;
+};
+
+const cleanupJob: Rule = (job, ignoreCleanup) => {
+  if (job.cleanupJob === undefined || ignoreCleanup) return undefined;
+  return `the cleanup job "${job.cleanupJob}" has run, and may have undone earlier steps; ${overrideAdvice}`;
+};
 
 /** The status does not show whether the step ran or was skipped before the stop, or because of it. */
 const uncertainCondition: Rule = ({ steps }) =>
@@ -73,21 +102,22 @@ export function whyNotReusable(workspace: WorkspaceFacts | undefined): string | 
   return workspace.phase === "Bound" || workspace.awaitsFirstRun ? undefined : "its workspace is not bound to a Pod";
 }
 
-/** Decides for a job that may also start over, because the user has not asked to keep any of its work. */
+/** Decides for a job that may also start over, because the user has not asked to keep any of its work. A cleanup job without `undoes` only causes a warning. */
 export const canKeepWork = (job: PartialJob): boolean =>
   [changedValue, outdatedWork, cleanupStep, uncertainCondition, lostWork].every((rule) => rule(job) === undefined);
 
 export interface PartialJobs {
   /** Empty unless the Retry sets `fromFailedStep`. */
   readonly partialJobs: readonly PartialJob[];
+  readonly ignoreCleanup: boolean;
   readonly now: number;
 }
 
 /** Turns a rule into a function that describes the first job that violates it. */
 const firstViolation =
   (rule: Rule) =>
-  ({ partialJobs }: PartialJobs): string | undefined => {
-    const job = partialJobs.find(rule);
+  ({ partialJobs, ignoreCleanup }: PartialJobs): string | undefined => {
+    const job = partialJobs.find((each) => rule(each, ignoreCleanup));
     if (job === undefined) return undefined;
     const location = job.callers.map((caller) => `in the Workflow of job "${caller}", `).join("");
     return `${location}job "${job.id}" cannot continue from its failed step, because ${rule(job)}`;
@@ -96,5 +126,6 @@ const firstViolation =
 export const findChangedValue = firstViolation(changedValue);
 export const findOutdatedWork = firstViolation(outdatedWork);
 export const findCleanupStep = firstViolation(cleanupStep);
+export const findCleanupJob = firstViolation(cleanupJob);
 export const findUncertainCondition = firstViolation(uncertainCondition);
 export const findLostWork = firstViolation(lostWork);

@@ -12,6 +12,20 @@ export interface SelectedJob {
   readonly declaredOutputs: readonly string[];
   /** The outputs that every job of its kind has. */
   readonly builtInOutputs: readonly string[];
+  /** The job contains a gate, and a later job uses the values that the Skip supplies. */
+  readonly gateGuardsValues: boolean;
+  /** Present if the Skip repeats a dependency of the job, or its matrix. */
+  readonly afterRepeat?: AfterRepeat | undefined;
+}
+
+export interface AfterRepeat {
+  /** The job that runs again, because its gate must ask again or because it was undone. */
+  readonly repeated: string;
+  readonly undoesJobs: boolean;
+  /** The `if` of the selected job reads an output of a job that runs again. */
+  readonly conditionUsesOutputs: boolean;
+  /** A dependent whose `if` would be true after the repeated job has failed, only because the selected job counts as successful. */
+  readonly unguardedDependent?: string | undefined;
 }
 
 export interface GateFacts {
@@ -50,6 +64,33 @@ export function findSelectedDependent({ selected }: Skip): string | undefined {
 export function findBlockingGate({ gates }: Skip): string | undefined {
   const gate = gates.find(({ isApproved, hasOutputs }) => !isApproved || hasOutputs);
   return gate && `a Skip cannot pass gate ${gate.name}, because the gate was not approved or has outputs`;
+}
+
+/** A skipped job does not run, so its own gate cannot ask again. */
+export function findUnapprovedValues({ selected, gates }: Skip): string | undefined {
+  const guarding = selected.filter(({ gateGuardsValues }) => gateGuardsValues);
+  const gate = gates.find(({ name }) => guarding.some(({ id }) => name.startsWith(`${id}/`)));
+  return (
+    gate &&
+    `the approval of gate ${gate.name} does not cover the supplied values, and a skipped job cannot ask again; retry the job, or supply empty values`
+  );
+}
+
+export function findJobThatMustRun({ selected }: Skip): string | undefined {
+  const job = selected.find(whyMustRun);
+  return (
+    job &&
+    `job ${job.id} cannot be skipped, because job ${job.afterRepeat?.repeated} was undone or must ask for approval again, and ${whyMustRun(job)}; retry the run instead`
+  );
+}
+
+function whyMustRun({ id, job, afterRepeat }: SelectedJob): string | undefined {
+  if (afterRepeat === undefined) return undefined;
+  const { undoesJobs, conditionUsesOutputs, unguardedDependent } = afterRepeat;
+  if (id !== job) return `all instances of ${job} must then run again`;
+  if (undoesJobs) return `${id} must then clean up again`;
+  if (conditionUsesOutputs) return `the condition of ${id} depends on the new outputs`;
+  return unguardedDependent && `a failure of that job would not stop job ${unguardedDependent}`;
 }
 
 export function findInvalidOutput({ selected, outputs, freeBytes }: Skip): string | undefined {

@@ -84,3 +84,18 @@ test("exec offers only the jobs in which it can run, and names the child run of 
   );
   expect((await krt("workflow", "exec", "waiting", "--", "true")).err).toContain("No job has finished yet");
 });
+
+test("--ignore-cleanup continues after a step that only collected a report", async () => {
+  const steps = [
+    { name: "reboot", run: "mkdir once" },
+    { name: "check", run: "test -e report" },
+    { name: "collect", if: "failure()", run: "touch report" },
+  ];
+  await cluster.create(workflowRuns, workflowRun("report", { host: { "runs-on": "bash", steps } }));
+  await ended("report", 1);
+  const retry = (...flags: string[]) => krt("workflow", "retry", "report", ...flags);
+  expect((await retry("--from-failed-step")).err).toContain("--ignore-cleanup");
+  expect((await retry("--ignore-cleanup")).err).toContain("requires --from-failed-step");
+  await retry("--from-failed-step", "--ignore-cleanup");
+  expect(await ended("report", 2)).toMatchObject({ phase: "Succeeded" });
+});

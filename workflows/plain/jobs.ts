@@ -12,7 +12,7 @@ import { type NormalizeContext, plainSteps, plainTimeout } from "./steps.ts";
 
 const env = Type.Optional(Type.Record(Type.String(), Type.Unknown()));
 const image = Type.String({ minLength: 1, maxLength: 1024 });
-const Needs = Type.Array(Type.String({ maxLength: 63 }), {
+const JobIds = Type.Array(Type.String({ maxLength: 63 }), {
   maxItems: 64,
   description: "a job ID, or a list of job IDs",
 });
@@ -46,11 +46,17 @@ export function plainJobs(
   return Object.fromEntries(plain);
 }
 
-function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: NormalizeContext): PlainJob {
+function plainJob({ steps, needs = [], undoes, ...job }: JobSpec, around: NormalizeContext): PlainJob {
   const { path, errors } = around;
   const at = (...below: string[]) => ({ path: under(path, ...below), errors });
-  const needs = typeof written === "string" || hasForm(Needs, written, at("needs")) ? listed(written) : [];
-  const head = { ...job, needs, ...plainTimeout(job, around) };
+  const jobIds = (key: string, written: string | string[]) =>
+    typeof written === "string" || hasForm(JobIds, written, at(key)) ? listed(written) : [];
+  const head = {
+    ...job,
+    needs: jobIds("needs", needs),
+    ...(undoes !== undefined && { undoes: jobIds("undoes", undoes) }),
+    ...plainTimeout(job, around),
+  };
   if (steps === undefined) {
     for (const key of (["container", "services", "defaults"] as const).filter((each) => each in job)) {
       const [kind, advice] = job.batch

@@ -22,6 +22,7 @@ export interface PlainStep extends StepSpec {
 
 export interface PlainJob extends JobSpec {
   readonly needs: string[];
+  readonly undoes?: string[];
   readonly steps?: PlainStep[];
   /** The `runs-on` as written, if the image of `container` has replaced it. */
   readonly host?: string | undefined;

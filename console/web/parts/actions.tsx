@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
 import { lookupName } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { ask, pathTo } from "../browser/api.ts";
@@ -51,10 +52,23 @@ function VerbFields({ verb }: { readonly verb: Verb }) {
       </>
     );
   }
+  return <FailedStepFields />;
+}
+
+function FailedStepFields() {
+  const [isChecked, setChecked] = useState(false);
   return (
-    <label class="check">
-      <input type="checkbox" name="fromFailedStep" /> Continue from the failed step, and keep the finished steps
-    </label>
+    <>
+      <label class="check">
+        <input type="checkbox" name="fromFailedStep" onChange={(event) => setChecked(event.currentTarget.checked)} />{" "}
+        Continue from the failed step, and keep the finished steps
+      </label>
+      {isChecked && (
+        <label class="check">
+          <input type="checkbox" name="ignoreCleanup" /> Ignore cleanup that has run, because it has undone nothing
+        </label>
+      )}
+    </>
   );
 }
 
@@ -65,6 +79,9 @@ function parametersOf({ parameters, outputs }: Verb, message: string, form: Form
     const outputParameters = Object.fromEntries(values.filter(([, value]) => value !== "" || !outputs.omitsEmpty));
     return { skip: { ...parameters.skip, outputParameters, ...(message !== "" && { message }) } };
   }
-  if (form.has("fromFailedStep")) return { retry: { ...parameters?.retry, fromFailedStep: true } };
+  if (form.has("fromFailedStep")) {
+    const override = form.has("ignoreCleanup") && { ignoreCleanup: true };
+    return { retry: { ...parameters?.retry, fromFailedStep: true, ...override } };
+  }
   return message === "" ? parameters : { stop: { ...parameters?.stop, message } };
 }

@@ -27,6 +27,8 @@ export interface AttemptContext extends FamilyContext {
   readonly jobs: Readonly<Record<string, JobStatus>>;
   readonly set: RetrySet;
   readonly changedInputs: ReadonlySet<string>;
+  /** The jobs whose gates must ask again, because a later job gets a new value. */
+  readonly unapproved: readonly string[];
   /** The values that expressions see in the new attempt. */
   readonly values: RunValues;
   /** Empty for a Skip. */

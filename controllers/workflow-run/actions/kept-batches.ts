@@ -3,6 +3,7 @@ import type { Reopening } from "#machines/job/status.ts";
 import { usesInputs } from "#workflows/input-use.ts";
 import { instanceKey } from "#workflows/matrix.ts";
 import { instanceKeys } from "#workflows/retry-set.ts";
+import { undoneBy } from "#workflows/undone-jobs.ts";
 import { memberOf } from "#workflows/values.ts";
 import type { AttemptContext, AttemptPlan } from "./attempt.ts";
 
@@ -13,8 +14,9 @@ export function keptBatchesOf(context: AttemptContext): AttemptPlan["keptBatches
   for (const [id, rerun] of set) {
     const job = plan.jobs.get(id);
     if (job?.work.kind !== "batch") continue;
-    // Otherwise, the kept results could belong to other items or another environment.
-    const hasSameWork = !job.needs.some((need) => set.has(need)) && !usesInputs(plan, job, changedInputs);
+    // Otherwise, the kept results could belong to other items or another environment, or be undone.
+    const hasSameWork =
+      !job.needs.some((need) => set.has(need)) && !usesInputs(plan, job, changedInputs) && !undoneBy(id, context);
     // A Batch has the ID of its instance in a label, so the instance must keep that ID.
     const keepsId = (key: string) =>
       rerun === "all" ? key === id : rerun.some(({ from }, index) => from === key && instanceKey(id, index) === key);

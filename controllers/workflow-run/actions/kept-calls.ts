@@ -5,7 +5,6 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import { passesRunAttempt, usesInputs } from "#workflows/input-use.ts";
 import { callOf, type WorkflowPlan } from "#workflows/plan.ts";
-import { outdatedApprovals } from "#workflows/retry-set.ts";
 import { calledRunName } from "../run/family.ts";
 import type { AttemptContext } from "./attempt.ts";
 import { unsuccessfulJobs } from "./unsuccessful-jobs.ts";
@@ -22,8 +21,7 @@ export const calledRunOf = (job: JobStatus | undefined, calledRuns: readonly Wor
 
 /** Yields the unsuccessful jobs of the retry set that have started a child run. */
 export function* startedCalls(context: AttemptContext): Generator<StartedCall> {
-  const { plan, jobs, changedInputs, calledRuns = [] } = context;
-  const unapproved = outdatedApprovals(plan, jobs, changedInputs);
+  const { plan, changedInputs, unapproved, calledRuns = [] } = context;
   for (const { job, newId, status, facts } of unsuccessfulJobs(context)) {
     const childPlan = callOf(job)?.plan;
     const child = calledRunOf(status, calledRuns);

@@ -103,6 +103,7 @@ test("the Retry is rejected after a cleanup step", async () => {
   await failCheck();
   await world.finish("ci", "a", "undo");
   await expectRejection('the later step "undo" has run');
+  expect((await retry({ ignoreCleanup: true })).message).toContain("continues from a/check");
 });
 
 test("a step that a Stop has excluded does not count as done", async () => {

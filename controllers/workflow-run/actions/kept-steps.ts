@@ -8,6 +8,7 @@ import { keptFiles, workspaceFacts } from "#workflows/child-workspace.ts";
 import { type JobPlan, type StepPlan, stepsOf } from "#workflows/plan.ts";
 import { workspaceNameOf } from "../job/workspace.ts";
 import type { AttemptContext } from "./attempt.ts";
+import { attemptUseOf } from "./attempt-use.ts";
 import { unsuccessfulJobs } from "./unsuccessful-jobs.ts";
 
 interface StartedJob {
@@ -19,14 +20,20 @@ interface StartedJob {
 
 /** Yields the unsuccessful jobs of the retry set in which a step has run. */
 export function* startedJobs(context: AttemptContext): Generator<StartedJob> {
-  const { run, changedInputs, jobWorkspaces = [] } = context;
+  const { run, plan, changedInputs, jobWorkspaces = [] } = context;
   const workspaces = new Map(jobWorkspaces.map((workspace) => [workspace.metadata.name, workspace]));
   for (const { job, status, facts } of unsuccessfulJobs(context)) {
     if (!status.steps?.some(hasRun)) continue;
     const plans = stepsOf(job);
     const { finished, ...split } = splitAtFailedStep(plans, status);
     const workspace = workspaceFacts(workspaces.get(workspaceNameOf(run, facts.id, status)));
-    const steps = { ...split, workspace, hasServices: hasServices(job) };
+    const steps = {
+      ...split,
+      workspace,
+      hasServices: hasServices(job),
+      isGithubJob: job.github !== undefined,
+      attemptUse: attemptUseOf(plan, job, finished),
+    };
     yield {
       facts: { ...facts, hasChangedInputs: changedInputs.size > 0, steps },
       hasFinishedWork: finished.some(hasRun),

@@ -67,6 +67,7 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
       outputsUseChangedInputs: outputsUseInputs(plan, changedInputs),
       neededArtifacts: artifactsOf(request, context),
       partialJobs,
+      ignoreCleanup: context.options.ignoreCleanup === true,
       // The jobs may be stored in pages, so the space that they free is not available for the inputs.
       addedBytes: bytesOf(result.inputFields) + Math.max(0, bytesOf(nextJobs) - bytesOf(jobs)),
       freeBytes: freeBytesForInputs(request.run.status),

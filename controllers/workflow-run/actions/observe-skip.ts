@@ -1,23 +1,50 @@
 /** Reports the jobs that a Skip selects, with their gates and outputs. */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { failsRun } from "#machines/work/derive.ts";
-import type { GateFacts, SelectedJob, SuppliedOutputs } from "#machines/workflow-action/skip-rules.ts";
+import type { AfterRepeat, GateFacts, SelectedJob, SuppliedOutputs } from "#machines/workflow-action/skip-rules.ts";
+import { conditionUsesOutputs } from "#workflows/input-use.ts";
 import { jobKind } from "#workflows/jobs/kinds.ts";
 import { maxOutputs } from "#workflows/outputs.ts";
 import { callOf, gateOf, hasGate, type JobPlan, stepsOf } from "#workflows/plan.ts";
+import { wouldRun } from "#workflows/retry-conditions.ts";
 import { bytesOf } from "../status/budget.ts";
 import { calledRunOf } from "./kept-calls.ts";
 import { type Member, membersOf } from "./members.ts";
 import type { SkipResult } from "./plan-skip.ts";
 
-export const selectedJobs = ({ selected }: SkipResult): SelectedJob[] =>
-  selected.map(({ id, job }) => ({
+export const selectedJobs = (result: SkipResult): SelectedJob[] =>
+  result.selected.map(({ id, job }) => ({
     id,
     job: job.id,
     ancestors: job.ancestors,
     declaredOutputs: [...(callOf(job)?.plan ?? job).outputs.keys()],
     builtInOutputs: jobKind(job.work).outputs ?? [],
+    gateGuardsValues: result.gated.includes(job.id),
+    afterRepeat: afterRepeat(job, result),
   }));
+
+function afterRepeat(job: JobPlan, { repeated, attempt }: SkipResult): AfterRepeat | undefined {
+  const { plan, jobs, set, values } = attempt.context;
+  const first = [job.id, ...job.ancestors].find((id) => repeated.has(id));
+  if (first === undefined) return undefined;
+  /** Assumes that the repeated jobs fail, and that the other jobs of the set are skipped as a result. */
+  const runsIfJobIs = (phase: "Succeeded" | "Skipped", dependent: JobPlan) =>
+    wouldRun(dependent, jobs, values, (id) => {
+      if (id === job.id) return phase;
+      if (repeated.has(id)) return "Failed";
+      return set.has(id) ? "Skipped" : undefined;
+    });
+  const unguarded = job.dependents
+    .flatMap((id) => plan.jobs.get(id) ?? [])
+    .find((dependent) => runsIfJobIs("Succeeded", dependent) && !runsIfJobIs("Skipped", dependent));
+  const reopenedNeeds = job.needs.filter((id) => set.has(id));
+  return {
+    repeated: first,
+    undoesJobs: Boolean(job.undoes?.length),
+    conditionUsesOutputs: conditionUsesOutputs(job, reopenedNeeds),
+    unguardedDependent: unguarded?.id,
+  };
+}
 
 export const suppliedOutputs = (outputs: Readonly<Record<string, string>> = {}): SuppliedOutputs => ({
   names: Object.keys(outputs),

@@ -4,7 +4,7 @@ import { canKeepWork, type PartialJob } from "#machines/workflow-action/partial-
 import { formatErrors } from "#workflows/field-error.ts";
 import type { NodeFieldSelector } from "#workflows/node-field-selector.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
-import { retrySet } from "#workflows/retry-set.ts";
+import { outdatedApprovals, retrySet } from "#workflows/retry-set.ts";
 import { overrideInputs } from "#workflows/run-inputs.ts";
 import { runValues } from "#workflows/values.ts";
 import { type AttemptContext, type AttemptPlan, type FamilyContext, nextNumber, type RetryOptions } from "./attempt.ts";
@@ -35,9 +35,11 @@ export function planRetry(
   const values = runValues({ ...run, ...(status && { status }) }, override.values, plan);
   const chosen = retrySet(plan, jobs, { ...(selector && { selector }), restartSuccessful, changed, values });
   if (!chosen.ok) return chosen;
+  const { set } = chosen;
+  const unapproved = outdatedApprovals(plan, jobs, changed);
   return {
     ok: true,
-    attempt: planAttempt({ ...family, run, plan, jobs, set: chosen.set, changedInputs: changed, values, options }),
+    attempt: planAttempt({ ...family, run, plan, jobs, set, changedInputs: changed, unapproved, values, options }),
     inputFields: changed.size > 0 ? inputFields(plan, given, values) : {},
   };
 }

@@ -1,24 +1,26 @@
 /** Selects the jobs that a Skip ends, and the jobs that run after them. */
 import { describeCreator } from "#api/action-creator.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
-import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isBad } from "#machines/work/derive.ts";
+import { usesOutputs } from "#workflows/input-use.ts";
 import { matchesNode, type NodeFieldSelector } from "#workflows/node-field-selector.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
-import { instanceKeys, jobNode, type Rerun } from "#workflows/retry-set.ts";
+import { gatesBefore, jobNode } from "#workflows/retry-set.ts";
 import { inputsOfRun } from "#workflows/run-inputs.ts";
-import { memberOf, runValues } from "#workflows/values.ts";
+import { type SkipSet, skipSet } from "#workflows/skip-set.ts";
+import { runValues } from "#workflows/values.ts";
 import type { AttemptPlan, FamilyContext } from "./attempt.ts";
 import { type Member, membersOf } from "./members.ts";
 import { planAttempt } from "./plan-attempt.ts";
 import { skipJob } from "./reopen.ts";
 
-type Jobs = Readonly<Record<string, JobStatus>>;
-
-export interface SkipResult {
+export interface SkipResult extends Pick<SkipSet, "repeated"> {
   /** In its context, the selected jobs are already skipped. */
   readonly attempt: AttemptPlan;
   readonly selected: readonly Member[];
+  /** The jobs whose gates come before a job that uses a supplied value, including selected jobs. */
+  readonly gated: readonly string[];
 }
 
 export function planSkip(
@@ -46,26 +48,25 @@ export function planSkip(
   const inputs = inputsOfRun(plan.inputs, run);
   const reopened = { ...run, ...(run.status && { status: { ...run.status, attempt } }) };
   const values = runValues(reopened, inputs.ok ? inputs.values : {}, plan);
-  const set = changedJobs(plan, jobs, names);
-  const planned = planAttempt({ ...family, run, plan, jobs, set, changedInputs: new Set(), values, options: {} });
+  const suppliesValues = Object.values(outputs).some((value) => value !== "");
+  const gated = suppliesValues ? gatesBefore(plan, jobs, (job) => usesOutputs(job, names)) : [];
+  const unapproved = gated.filter((id) => !names.has(id));
+  const { set, repeated } = skipSet(plan, jobs, { selected: names, unapproved, values });
+  const planned = planAttempt({
+    ...family,
+    run,
+    plan,
+    jobs,
+    set,
+    changedInputs: new Set(),
+    unapproved,
+    values,
+    options: {},
+  });
   const context = {
     ...planned.context,
     jobs: { ...jobs, ...skipped },
     set: new Map([...set].filter(([id]) => !Object.hasOwn(skipped, id))),
   };
-  return { selected, attempt: { ...planned, context, nextJobs: { ...planned.nextJobs, ...skipped } } };
-}
-
-/** Returns the skipped jobs and their dependents. The matrix of a skipped instance combines its instances again. */
-function changedJobs(plan: WorkflowPlan, jobs: Jobs, skipped: ReadonlySet<string>): Map<string, Rerun> {
-  const set = new Map<string, Rerun>();
-  for (const [id, { ancestors }] of plan.jobs) {
-    const instances = instanceKeys(jobs, id).map((from) => {
-      const { matrix, reason } = memberOf(jobs, from) ?? {};
-      return { values: { ...matrix }, from, runs: reason === "InstanceFailed" };
-    });
-    if (ancestors.some((ancestor) => skipped.has(ancestor))) set.set(id, "all");
-    else if (skipped.has(id)) set.set(id, instances.length > 0 ? instances : "all");
-  }
-  return set;
+  return { selected, repeated, gated, attempt: { ...planned, context, nextJobs: { ...planned.nextJobs, ...skipped } } };
 }

@@ -102,3 +102,18 @@ test("a call that depends on a skipped job does not keep its approval", async ()
   await skip("a");
   expect((await jobs((await jobs()).b?.workflowRunName)).a).toMatchObject({ phase: "Suspended", attempt: 1 });
 });
+
+test("each Skip that supplies a value asks an earlier gate again, and a rejection stops the jobs that use the value", async () => {
+  const build = job(["one"], { needs: "approve", outputs: { image: "v1" } });
+  const deploy = job(["one"], { needs: ["a", "b"], env: { IMAGES: "${{ toJSON(needs) }}" } });
+  await world.run("ci", { approve: job([], { steps: [{ name: "ask", suspend: {} }] }), a: build, b: build, deploy });
+  await world.ask("ci", "Resume");
+  await world.finish("ci", "a", "one", "Failed");
+  await world.finish("ci", "b", "one", "Failed");
+  await skip("a", { image: "v2" });
+  await world.ask("ci", "Resume");
+  await world.finish("ci", "b", "one", "Failed");
+  expect((await skip("b", { image: "v2" })).message).toContain("2 jobs will run again (approve and deploy)");
+  await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
+  expect(await world.status("ci")).toMatchObject({ phase: "Failed", jobs: { deploy: { phase: "Skipped" } } });
+});

@@ -5,6 +5,7 @@ import { instanceKey } from "#workflows/matrix.ts";
 import type { JobPlan } from "#workflows/plan.ts";
 import { isNowExcluded } from "#workflows/retry-conditions.ts";
 import { instanceKeys } from "#workflows/retry-set.ts";
+import { hasRunAfter, mayUndoAnything, undoneBy } from "#workflows/undone-jobs.ts";
 import { memberOf } from "#workflows/values.ts";
 import type { AttemptContext } from "./attempt.ts";
 
@@ -26,13 +27,17 @@ export function* unsuccessfulJobs(context: AttemptContext): Generator<Unsuccessf
     const reopenedNeed = [...job.needs, ...job.ancestors].find((need) => set.has(need));
     if (reopenedNeed === undefined && isNowExcluded(job, jobs, values)) continue;
     const isWholeMatrixReopened = job.strategy !== undefined && rerun === "all";
+    const cleanup = {
+      undoneBy: undoneBy(name, context),
+      cleanupJob: plan.jobs.values().find((other) => mayUndoAnything(other) && hasRunAfter(other, name, jobs))?.id,
+    };
     const ids =
       rerun === "all" ? [name, ...instanceKeys(jobs, name)] : rerun.map(({ from = "", runs }) => (runs ? from : ""));
     for (const [index, id] of ids.entries()) {
       const status = memberOf(jobs, id);
       // A job that its condition excluded passes that reason to its steps, although they are not done.
       if (status === undefined || status.phase === "Succeeded" || status.reason === "ConditionNotMet") continue;
-      const facts = { id, callers: [], reopenedNeed, isWholeMatrixReopened };
+      const facts = { id, callers: [], reopenedNeed, isWholeMatrixReopened, ...cleanup };
       yield { job, status, newId: rerun === "all" ? id : instanceKey(name, index), facts };
     }
   }

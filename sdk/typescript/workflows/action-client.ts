@@ -53,6 +53,8 @@ export interface RetryOptions extends ActionOptions {
   readonly failedItems?: boolean | undefined;
   /** Continues each failed job from its failed step, with its existing files. The retry fails if that is no longer possible. */
   readonly fromFailedStep?: boolean | undefined;
+  /** With `fromFailedStep`, continues even if a cleanup step or job has run. Set it only if the cleanup has undone nothing. */
+  readonly ignoreCleanup?: boolean | undefined;
   /** New values for inputs. Jobs that use the changed inputs also run again. */
   readonly inputs?: Readonly<Record<string, unknown>> | undefined;
 }
@@ -119,6 +121,7 @@ function retryOf({
   restartSuccessful,
   failedItems,
   fromFailedStep,
+  ignoreCleanup,
   inputs,
 }: RetryOptions) {
   if ([job, allJobs || undefined, nodeFieldSelector].filter((one) => one !== undefined).length > 1)
@@ -129,6 +132,7 @@ function retryOf({
     ...((job !== undefined || allJobs) && rerunParameters(job, fromFailedStep)),
     ...(failedItems && { failedItems }),
     ...(fromFailedStep && { fromFailedStep }),
+    ...(ignoreCleanup && { ignoreCleanup }),
     ...(inputs && { inputs }),
   };
 }
@@ -179,6 +183,7 @@ export function actionClient(context: ClientContext): ActionClient {
         "restartSuccessful",
         "failedItems",
         "fromFailedStep",
+        "ignoreCleanup",
         "inputs",
       ];
       return act("Retry", name, options, own, { retry: retryOf(options) });

@@ -54,7 +54,12 @@ export const scenarios: Scenarios = {
     });
     expect(await admin.submitWorkflow(workflow, options)).toMatchObject({ name });
 
-    const retried = await client.retryWorkflowRun(name, { job: "build", inputs: { size: 2 }, fromFailedStep: true });
+    const retried = await client.retryWorkflowRun(name, {
+      job: "build",
+      inputs: { size: 2 },
+      fromFailedStep: true,
+      ignoreCleanup: true,
+    });
     expect(retried.message).toContain("every job starts from its first step");
     const lines = Array.fromAsync(client.workflowRunLogs(name));
     if (usesGateway) await expect(lines).rejects.toMatchObject({ name: "NoClusterError" });

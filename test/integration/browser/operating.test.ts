@@ -99,6 +99,7 @@ test("a Retry names the jobs that it repeats, and can continue from the failed s
   const dialog = page.getByRole("dialog");
   await dialog.getByText("2 jobs will run again (load and report)").waitFor();
   await dialog.getByLabel("Continue from the failed step").check();
+  await dialog.getByLabel("Ignore cleanup").check();
   await dialog.getByText("continues from load/put").waitFor();
   await button(dialog, "Retry").click();
   await dialog.waitFor({ state: "detached" });

@@ -65,7 +65,7 @@ class ActionStage implements Stage {
   }
 
   /** Stores the run before the controllers start, so that their first pass sees this status. */
-  async hasRun({ status, isNested, lostWorkflow }: RequestCase): Promise<void> {
+  async hasRun({ status, isNested, lostWorkflow, workflow: definition = workflow }: RequestCase): Promise<void> {
     const { plane } = this;
     const metadata = { name: "ci", namespace };
     const spec = { workflowRef: { name: "ci" } };
@@ -79,7 +79,7 @@ class ActionStage implements Stage {
       { ...started, ...status },
     );
     if (lostWorkflow || isNested) return;
-    const saved = await plane.create(workflows, { metadata, spec: workflow });
+    const saved = await plane.create(workflows, { metadata, spec: definition });
     await plane.client.of(controllerRevisions).create(snapshotOf(run, saved, { workflows: [], actions: [] }));
   }
 

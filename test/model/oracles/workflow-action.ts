@@ -9,10 +9,12 @@ const terminal = ["Succeeded", "Failed"];
 const isAvailable = ({ deleted, produced, isOptional, hasReopenedInstances }: NeededArtifact): boolean =>
   deleted === 0 && (produced > 0 || isOptional || hasReopenedInstances);
 
-function canContinue({ steps, call, ...job }: PartialJob): boolean {
-  if (job.hasChangedInputs || job.reopenedNeed || job.isWholeMatrixReopened) return false;
+function canContinue({ steps, call, ...job }: PartialJob, ignoreCleanup: boolean): boolean {
+  if (job.hasChangedInputs || job.reopenedNeed || job.isWholeMatrixReopened || job.undoneBy) return false;
+  if ((job.cleanupJob || steps?.laterStep) && (!ignoreCleanup || steps?.isGithubJob)) return false;
+  if (steps?.attemptUse.finishedStep && steps.attemptUse.isUsedLater) return false;
   if (call) return call.hasResults && !call.hasMoved && !call.passesRunAttempt;
-  return steps?.workspace?.phase === "Bound" && !(steps.hasServices || steps.laterStep || steps.conditionalStep);
+  return steps?.workspace?.phase === "Bound" && !(steps.hasServices || steps.conditionalStep);
 }
 
 /** For each event, in priority order, the reason that the action gets, or false if the event is ignored. */
@@ -53,12 +55,13 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
     outputsUseChangedInputs,
     neededArtifacts,
     partialJobs,
+    ignoreCleanup,
     addedBytes,
     freeBytes,
   }) {
     if (!(jobIds[0] || (input && outputsUseChangedInputs))) return "NothingToRetry";
     if (!neededArtifacts.every(isAvailable)) return "ArtifactMissing";
-    if (!partialJobs.every(canContinue)) return "CannotContinueJob";
+    if (!partialJobs.every((job) => canContinue(job, ignoreCleanup))) return "CannotContinueJob";
     return input !== undefined && addedBytes > 0 && addedBytes > freeBytes && "InvalidInputs";
   },
   SKIP_PLANNED({ parent, phase, hasJobs, hasWorkflow, selected, gates, outputs, freeBytes, neededArtifacts }) {
@@ -67,6 +70,10 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
     if (!(hasJobs && hasWorkflow && selected[0])) return "NothingToSkip";
     if (selected.some(({ job }) => selected.some(({ ancestors }) => ancestors.includes(job)))) return "CannotSkipJob";
     if (!gates.every((gate) => gate.isApproved && !gate.hasOutputs)) return "CannotSkipJob";
+    const { id, gateGuardsValues, afterRepeat: after } = selected[0];
+    if (gateGuardsValues && gates[0]) return "CannotSkipJob";
+    if (after && (id.includes(".") || after.undoesJobs || after.conditionUsesOutputs || after.unguardedDependent))
+      return "CannotSkipJob";
     const fits = outputs.characters <= outputs.maxCharacters && outputs.bytes <= freeBytes;
     if (!fits || !jsonEqual(outputs.names, selected[0].declaredOutputs)) return "InvalidOutputParameters";
     return !neededArtifacts.every(isAvailable) && "ArtifactMissing";

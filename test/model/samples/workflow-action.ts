@@ -44,6 +44,7 @@ export const rerun = {
   outputsUseChangedInputs: false,
   neededArtifacts: [],
   partialJobs: [],
+  ignoreCleanup: false,
   addedBytes: 10,
   freeBytes: 10,
 } as const;
@@ -59,7 +60,7 @@ export const artifact = {
   deleted: 0,
 };
 export const partialJob = { id: "a", callers: [], hasChangedInputs: false, isWholeMatrixReopened: false };
-export const stepFacts = { hasServices: false };
+export const stepFacts = { hasServices: false, isGithubJob: false, attemptUse: { isUsedLater: false } };
 const steps = { ...stepFacts, workspace: { mode: "RuntimePodLocal", phase: "Bound" } } as const;
 const call = { hasResults: true, hasMoved: false, passesRunAttempt: false };
 const partialJobs = [
@@ -71,6 +72,12 @@ const partialJobs = [
   { steps: { ...steps, conditionalStep: "publish" } },
   { steps: { ...steps, hasServices: true } },
   { steps: stepFacts },
+  { steps, undoneBy: "undo" },
+  { steps, cleanupJob: "undo" },
+  { steps: { ...steps, laterStep: "undo", isGithubJob: true } },
+  { steps: { ...steps, attemptUse: { isUsedLater: true } } },
+  { steps: { ...steps, attemptUse: { finishedStep: "one", isUsedLater: false } } },
+  { steps: { ...steps, attemptUse: { finishedStep: "one", isUsedLater: true } } },
   { call },
   { call: { ...call, hasResults: false } },
   { call: { ...call, hasMoved: true } },
@@ -82,7 +89,9 @@ export const selectedJob = (id: string, ...ancestors: string[]) => ({
   ancestors,
   declaredOutputs: [],
   builtInOutputs: [],
+  gateGuardsValues: false,
 });
+export const afterRepeat = { repeated: "a", undoesJobs: false, conditionUsesOutputs: false };
 const gate = { name: "a/ask", isApproved: true, hasOutputs: false };
 export const skip = {
   type: "SKIP_PLANNED",
@@ -169,6 +178,7 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
       (facts) => ({ ...rerun, neededArtifacts: [{ ...artifact, ...facts }] }),
     ),
     ...partialJobs.map((job) => ({ ...rerun, partialJobs: [job] })),
+    ...partialJobs.map((job) => ({ ...rerun, partialJobs: [job], ignoreCleanup: true })),
     { ...rerun, neededArtifacts: [artifact], partialJobs },
     { ...changed, freeBytes: 9, partialJobs },
     changed,
@@ -187,6 +197,12 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     { ...skip, gates: [gate] },
     { ...skip, gates: [{ ...gate, hasOutputs: true }] },
     { ...skip, gates: [{ ...gate, isApproved: false }], outputs: oneOutput },
+    { ...skip, gates: [gate], selected: [{ ...selectedJob("a"), gateGuardsValues: true }] },
+    { ...skip, selected: [{ ...selectedJob("b"), id: "b.0", afterRepeat }] },
+    ...[{}, { undoesJobs: true }, { conditionUsesOutputs: true }, { unguardedDependent: "c" }].map((facts) => ({
+      ...skip,
+      selected: [{ ...selectedJob("b"), afterRepeat: { ...afterRepeat, ...facts } }],
+    })),
     declaring,
     { ...declaring, outputs: skip.outputs },
     { ...declaring, outputs: { ...oneOutput, maxCharacters: 2 } },

@@ -8,6 +8,7 @@ import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import type { Skip } from "#machines/workflow-action/skip-rules.ts";
 import {
+  afterRepeat,
   artifact,
   denial,
   oneOutput,
@@ -50,6 +51,8 @@ export const workflow: WorkflowSpec = {
 export interface RequestCase {
   readonly status: WorkflowRunStatus;
   readonly spec: Omit<WorkflowActionSpec, "workflowRef">;
+  /** Replaces the default Workflow. */
+  readonly workflow?: WorkflowSpec;
   readonly isNested?: true;
   readonly lostWorkflow?: true;
   /** The facts that must be reported after REQUEST_SEEN. */
@@ -127,6 +130,29 @@ function fromFailedStep(
   };
 }
 
+/** A rejected Skip that supplies a value for the job `use`. The gate of the failed job `a` was approved. */
+function supplying(job: Skip["selected"][number], rejection: string): RequestCase {
+  const gates = [{ name: "a/one", isApproved: true, hasOutputs: false }];
+  const facts = {
+    selector: `job=${job.id}`,
+    selected: [{ ...job, declaredOutputs: ["no"] }],
+    gates,
+    outputs: oneOutput,
+  };
+  const producer = { "runs-on": "bash", outputs: { no: "0" }, steps: [{ run: "true" }] };
+  return {
+    ...skipping(facts, rejection, { no: "1" }),
+    status: { ...failed, jobs: { ...jobs, a: jobWithSteps("Failed", "Succeeded"), make: { phase: "Failed" } } },
+    workflow: {
+      jobs: {
+        a: { ...producer, steps: [{ name: "one", suspend: {} }] },
+        make: { ...producer, needs: "a", if: "always() && needs.a.outputs.no == '0'" },
+        use: { ...producer, needs: "make", env: { NO: "${{ needs.make.outputs.no }}" } },
+      },
+    },
+  };
+}
+
 const invalidOutputs = 'job use has no output "no" (available outputs: none)';
 const skippedArtifact =
   'step "one" of job "use" needs artifact "dist" from job "make", but a skipped job has no artifacts';
@@ -160,6 +186,14 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
       gates: [{ name: "a/ask", isApproved: false, hasOutputs: true }],
     },
     "a Skip cannot pass gate a/ask, because the gate was not approved or has outputs",
+  ),
+  "a Skip with a value after the job's own gate": supplying(
+    { ...selectedJob("a"), gateGuardsValues: true },
+    "the approval of gate a/one does not cover the supplied values, and a skipped job cannot ask again; retry the job, or supply empty values",
+  ),
+  "a Skip of a job whose condition reads the answer of a gate": supplying(
+    { ...selectedJob("make", "a"), afterRepeat: { ...afterRepeat, conditionUsesOutputs: true } },
+    "job make cannot be skipped, because job a was undone or must ask for approval again, and the condition of make depends on the new outputs; retry the run instead",
   ),
   "a Skip with an undeclared output": skipping({ outputs: oneOutput }, invalidOutputs, { no: "1" }),
   "a Skip of a job whose artifact is needed": skipping(
@@ -318,10 +352,17 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     { make: { phase: "Failed" }, use: jobWithSteps("Failed", "Succeeded") },
   ),
   "a Retry from the failed step after a cleanup step": fromFailedStep(
-    'the later step "three" has run, and may have undone earlier steps',
+    'the later step "three" has run, and may have undone earlier steps; if it has undone nothing, set ignoreCleanup (--ignore-cleanup)',
     { steps: { ...stepFacts, laterStep: "three" } },
     { make: jobWithSteps("Failed", "Succeeded", "Failed", "Succeeded") },
   ),
+  "a Retry from the failed step after a cleanup job": {
+    ...fromFailedStep(
+      'the cleanup job "use" has run, and may have undone earlier steps; if it has undone nothing, set ignoreCleanup (--ignore-cleanup)',
+      { cleanupJob: "use" },
+    ),
+    workflow: { jobs: { ...workflow.jobs, use: { ...workflow.jobs.use, if: "always()" } } },
+  },
   "a Retry from the failed step after a Stop": fromFailedStep(
     'it was stopped or timed out, which may have changed the condition of step "three"',
     { steps: { ...stepFacts, conditionalStep: "three" } },

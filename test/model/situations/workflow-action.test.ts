@@ -17,15 +17,21 @@ import { ownerReferences, type RequestCase, requestCases, requestSeen, workflow 
 import { observed, testObservers } from "./situations.ts";
 
 const { now } = target;
-const compiled = compileWorkflow(workflow);
-const plan = compiled.ok ? compiled.plan : expect.unreachable(JSON.stringify(compiled.errors));
 const metadata = { name: "ci", uid: "u" };
 const actionOf = (spec: RequestCase["spec"], uid?: string) => ({
   metadata: { name: "act", uid: "act" },
   spec: { ...spec, workflowRef: { name: "ci", ...(uid && { uid }) } },
 });
 
-function requestIn({ status, spec, isNested, lostWorkflow }: RequestCase): ActionRequest {
+function requestIn({
+  status,
+  spec,
+  isNested,
+  lostWorkflow,
+  workflow: definition = workflow,
+}: RequestCase): ActionRequest {
+  const compiled = compileWorkflow(definition);
+  const plan = compiled.ok ? compiled.plan : expect.unreachable(JSON.stringify(compiled.errors));
   return requestOf(
     actionOf(spec),
     {

@@ -6,11 +6,14 @@ import { workspaceNameOf } from "#controllers/workflow-run/job/workspace.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { Rule } from "../rules/rule.ts";
 import type { World } from "../world.ts";
-import { allStepsOf, attemptOf, type JobView, jobsOf, jobsWithNewPhase, onRunUpdate } from "./views.ts";
+import { allStepsOf, attemptOf, ignoresCleanup, type JobView, jobsOf, jobsWithNewPhase, onRunUpdate } from "./views.ts";
 
 export function discardedAttemptRules(world: World): Rule {
   /** The UIDs of the Runs of discarded job attempts, and the names of their workspaces, which hold their variables. */
   const discarded = new Set<string | undefined>();
+
+  /** The UIDs of the Runs of cleanup steps that a Retry has ignored. Their artifacts stay with the job, like their files. */
+  const ignored = new Set<string | undefined>();
 
   /** The variables with which each Run first started, by UID. Those named `GITHUB_*` are paths for one attempt. */
   const firstVariables = new Map<string, Readonly<Record<string, string>>>();
@@ -31,6 +34,12 @@ export function discardedAttemptRules(world: World): Rule {
     // A Retry from the failed step keeps the workspace, and the Runs that the job's status still lists.
     const continued = isRetry ? reopened.filter(({ status }) => status.opened?.filesOf !== undefined) : [];
     const producers = new Set<string | undefined>(continued.flatMap(runsOf).map(({ metadata }) => metadata.uid));
+    if (continued.length > 0 && ignoresCleanup(world, flow, old)) {
+      const before = jobsOf(world, old).filter(({ key }) => continued.some((job) => job.key === key));
+      for (const { metadata, status } of before.flatMap(runsOf))
+        if (status?.phase === "Succeeded" && !producers.has(metadata.uid)) ignored.add(metadata.uid);
+    }
+    if (continued.length > 0) for (const uid of ignored) producers.add(uid);
     for (const { subject, status } of reopened.filter(({ status }) => !hasEnded(status.phase))) {
       const artifacts = Object.values(status.artifacts ?? {}).filter((ref) => !producers.has(runUidOf(ref)));
       check(subject, [...Object.keys(status.outputs ?? {}), ...artifacts.map(({ name }) => name)]);
@@ -41,7 +50,7 @@ export function discardedAttemptRules(world: World): Rule {
       .flatMap(runsOf);
     const replaced = jobsOf(world, old).filter(({ key }) => isRetry || reopened.some((job) => job.key === key));
     for (const { metadata, spec } of replaced.flatMap(runsOf).filter((run) => !kept.includes(run))) {
-      discarded.add(metadata.uid);
+      if (!ignored.has(metadata.uid)) discarded.add(metadata.uid);
       if (!continued.some(({ key, status }) => workspaceNameOf(flow, key, status) === spec.workspace?.name))
         discarded.add(spec.workspace?.name);
     }

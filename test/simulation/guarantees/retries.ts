@@ -9,13 +9,14 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { jsonEqual } from "#util/json.ts";
 import type { Rule } from "../rules/rule.ts";
 import type { World } from "../world.ts";
-import { canBeCleanupJob, conditionValue } from "./conditions.ts";
+import { canBeCleanupJob, conditionValue, hasStatusFunction } from "./conditions.ts";
 import {
   allStepsOf,
   appliedBy,
   attemptOf,
   definitionOf,
   dependenciesOf,
+  ignoresCleanup,
   type JobView,
   jobsOf,
   onRunUpdate,
@@ -53,6 +54,13 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
   const isSelected = (job: JobView) =>
     retry.restartSuccessful === true &&
     [undefined, ...stepsOf(world, job)].some((step) => selects(retry.nodeFieldSelector ?? "", job, step));
+  const supplied = jobsOf(world, flow).filter(
+    ({ key, status }) => skipped.includes(key) && Object.values(status.outputs ?? {}).some(Boolean),
+  );
+  const usesSupplied = (id: string) =>
+    supplied.some((job) => new RegExp(`needs\\.${job.id}\\.(outputs|instances)`).test(JSON.stringify(jobs[id])));
+  const isReopened = (id: string) =>
+    current.some((job) => job.id === id && job.status.instances === undefined && !hasEnded(job.status.phase));
   const details = JSON.stringify({ retry, changed, again: Object.keys(jobs).filter(runsAgain) });
   const current = jobsOf(world, flow);
 
@@ -63,25 +71,44 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
     const kept = successors.find((each) => hasEnded(each.status.phase));
     const isStale = usesInput(spec) || dependenciesOf(jobs, id).some(runsAgain);
     const hasGate = status.phase === "Succeeded" && containsGate(world, spec);
-    if (hasGate && precedes(id, (other) => usesInput(jobs[other]))) {
+    const cleanup = cleanupAfter(id, jobs, old, isReopened);
+    const guardsSupplied =
+      containsGate(world, spec) && !supplied.some((each) => each.id === id) && precedes(id, usesSupplied);
+    if (hasGate && (guardsSupplied || precedes(id, (other) => usesInput(jobs[other])))) {
       world.check("an approval holds only for the approved inputs", kept === undefined, subject, details);
     }
     if (kept !== undefined) {
+      // A Skip keeps the values of an earlier Skip, unless it skips a dependency of that job.
+      const staysSkipped =
+        status.reason === "SkippedByUser" &&
+        skipped.length > 0 &&
+        !dependenciesOf(jobs, id).some((need) => skipped.includes(need));
       const isValid =
-        !isStale &&
+        (!isStale || staysSkipped) &&
+        !(status.phase === "Succeeded" && cleanup.isNeededAgain) &&
         !readsChangedStrategy(job, kept, old, flow) &&
         successors.some((each) => jsonEqual(each.status, status));
       world.check("a kept result is still valid", isValid, subject, details);
     }
     const next = successors.find((each) => each.status.steps !== undefined && !hasEnded(each.status.phase));
-    if (next !== undefined)
-      world.check("a kept result is still valid", retry.fromFailedStep === true && !isStale, subject, details);
+    if (next !== undefined) {
+      const keepsSteps = next.status.steps?.some(({ phase }) => phase === "Succeeded");
+      const isIntact = !cleanup.isUndone && !(keepsSteps && cleanup.mayBeUndone && !ignoresCleanup(world, flow, old));
+      world.check(
+        "a kept result is still valid",
+        retry.fromFailedStep === true && !isStale && isIntact,
+        subject,
+        details,
+      );
+    }
     const reopened = successors.find((each) => each.key === job.key && !hasEnded(each.status.phase));
     const call = reopened?.status.opened?.call;
-    if (call) world.check("a kept result is still valid", !isStale, subject, details);
+    if (call) world.check("a kept result is still valid", !isStale && !cleanup.isUndone, subject, details);
     const hasResults =
       status.phase === "Failed" && world.object(workflowRuns, status.workflowRunName ?? "")?.status?.jobs;
     const mayRestart =
+      cleanup.wasEverUndone ||
+      guardsSupplied ||
       isStale ||
       isSelected(job) ||
       (changed.length > 0 && containsGate(world, spec)) ||
@@ -93,6 +120,8 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
     if (retry.fromFailedStep && status.phase === "Failed" && startsAgain) checkKeptSteps(world, job, next);
     if (status.phase !== "Succeeded") continue;
     const hasReason =
+      cleanup.mayBeNeededAgain ||
+      guardsSupplied ||
       isStale ||
       isSelected(job) ||
       // A matrix whose condition no longer holds is reopened only to be skipped as a whole.
@@ -103,6 +132,25 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
       (hasGate && precedes(id, (other) => usesInput(jobs[other]) || mentionsInput(jobs[other]?.strategy)));
     world.check("a successful job runs again only for a reason", kept !== undefined || hasReason, subject, details);
   }
+}
+
+/** Describes what the later jobs have done to a job's work. */
+function cleanupAfter(id: string, jobs: WorkflowSpec["jobs"], old: WorkflowRun, isReopened: (id: string) => boolean) {
+  const later = Object.keys(jobs).filter((other) => dependenciesOf(jobs, other).includes(id));
+  const undoers = later.filter((other) => [jobs[other]?.undoes].flat().includes(id));
+  const hasRun = (other: string) => old.status?.jobs?.[other]?.phase !== "Skipped";
+  const hasEverRun = (other: string) => hasRun(other) || old.status?.jobs?.[other]?.attempts !== undefined;
+  const followsUser = (other: string) =>
+    dependenciesOf(jobs, other).some((between) => later.includes(between) && isReopened(between));
+  const canBeRollback = (other: string) =>
+    jobs[other]?.if !== undefined && conditionValue(jobs[other].if, { cancelled: false }) !== true;
+  return {
+    isUndone: undoers.some(hasRun),
+    wasEverUndone: undoers.some(hasEverRun),
+    mayBeUndone: later.filter(hasRun).some((other) => !jobs[other]?.undoes && hasStatusFunction(jobs[other]?.if)),
+    isNeededAgain: undoers.filter(hasRun).some(followsUser),
+    mayBeNeededAgain: undoers.filter(hasEverRun).some((other) => followsUser(other) || canBeRollback(other)),
+  };
 }
 
 function isNewlySkipped({ key, status }: JobView, flow: WorkflowRun): boolean {

@@ -134,3 +134,7 @@ export function retryOfCaller(world: World, { metadata, status }: WorkflowRun): 
     .map(({ opened }) => opened?.call)
     .find((call) => call?.name === metadata.name && call.rootAttempt === status?.rootAttempt);
 }
+
+/** Whether a Retry can have set `ignoreCleanup`. A child run does not record that option of its caller's Retry. */
+export const ignoresCleanup = (world: World, flow: WorkflowRun, old: WorkflowRun): boolean =>
+  retryOfCaller(world, flow)?.fromFailedStep ?? appliedBy(world, flow, old).some(({ retry }) => retry?.ignoreCleanup);

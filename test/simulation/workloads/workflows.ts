@@ -4,7 +4,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { actions, batches, persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { generateProgram } from "#test/workflows/generator/program.ts";
+import { generateWithCleanup } from "#test/workflows/generator/pipeline.ts";
 import type { Dice } from "../dice.ts";
 import { needsOf, ownerOf } from "../guarantees/views.ts";
 import type { Person } from "./person.ts";
@@ -17,7 +17,11 @@ export async function createWorkflowRun(person: Person, runtimeNames: readonly s
   // A separate random stream keeps a change to the generator from shifting the other users' actions.
   const dice = person.world.faults.dice("workflows");
   const runtimes = [...runtimeNames, ...dice.some(["absent"], 0.03)];
-  const program = generateProgram(dice, { name: person.name("workflow"), runtimes, groupPrefix: "shared" });
+  const program = generateWithCleanup(dice, person.world.faults.dice("cleanup"), {
+    name: person.name("workflow"),
+    runtimes,
+    groupPrefix: "shared",
+  });
   // A few members would rarely meet, so every fourth world puts most runs and jobs in two groups, which can deadlock.
   const grouping = person.world.seed % 4 === 0 ? 0.4 : 0;
   for (const [name, spec] of Object.entries(program.actions)) {

@@ -16,6 +16,7 @@ const keptWork = {
   items: { failedItems: true },
   both: { failedItems: true, fromFailedStep: true },
   steps: { fromFailedStep: true },
+  stepsAfterCleanup: { fromFailedStep: true, ignoreCleanup: true },
   nothing: {},
 };
 
@@ -23,7 +24,7 @@ const keptWork = {
 export function generateRetry(dice: Dice, { all, failed, hasInputs }: RetryTargets): RetrySpec {
   const options = {
     ...(hasInputs && dice.chance(0.4) && { inputs: generateInputs(dice) }),
-    ...keptWork[dice.weighted({ items: 2, both: 1, steps: 3, nothing: 4 })],
+    ...keptWork[dice.weighted({ items: 2, both: 1, steps: 2, stepsAfterCleanup: 1, nothing: 4 })],
   };
   if (all.length === 0 || dice.chance(failed.length > 0 ? 0.5 : 0.2)) return options;
   const id = dice.pick(failed.length > 0 && dice.chance(0.7) ? failed : all);

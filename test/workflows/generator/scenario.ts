@@ -2,13 +2,14 @@ import { Dice } from "#test/simulation/dice.ts";
 import { interpret } from "../interpreter/interpret.ts";
 import { outputNames } from "../interpreter/skip.ts";
 import type { Attempt, Scenario, TimedAction } from "../scenario.ts";
-import { generateProgram, type Program, type ProgramOptions } from "./program.ts";
+import { generateWithCleanup } from "./pipeline.ts";
+import type { Program, ProgramOptions } from "./program.ts";
 import { generateRetry, generateSkip } from "./retry.ts";
 
 /** Generates a program and its users. The interpreter aims the actions at a running attempt, and the Retries at failed jobs. */
 export function generateScenario(seed: number, options: ProgramOptions): Scenario {
   const dice = new Dice(seed, "scenario");
-  const program = generateProgram(dice, options);
+  const program = generateWithCleanup(dice, new Dice(seed, "cleanup"), options);
   const attempts: Attempt[] = [];
   const predict = (...more: Attempt[]) =>
     interpret({ program, attempts: [...attempts, ...more] }, new Dice(seed, "aim"), 0);

@@ -1,5 +1,5 @@
 /** Follows "Retry from the failed step" in docs/reference/workflow-rules.md. */
-import type { StepSpec } from "#api/kinds/job.ts";
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { Program } from "../generator/program.ts";
 import { hasStatusFunction } from "./expressions.ts";
 import { isUnfinished, type Result, required } from "./state.ts";
@@ -12,6 +12,7 @@ export function stepsToKeep(
   program: Program,
   specs: readonly StepSpec[],
   { steps: results = {}, hasEndedEarly, phase }: Result,
+  ignoreCleanup = false,
 ): { steps: Record<string, Result>; isIntact: boolean } {
   const steps: Record<string, Result> = {};
   const wasStopped = hasEndedEarly || phase === "Skipped";
@@ -20,10 +21,10 @@ export function stepsToKeep(
   for (const spec of specs) {
     const id = required(spec.id);
     const result = results[id] ?? { phase: "Skipped", isInterrupted: true };
-    if (isPastFailure) isIntact &&= result.phase === "Skipped";
+    if (isPastFailure) isIntact &&= ignoreCleanup || result.phase === "Skipped";
     else if (isUnfinished(result)) {
       isPastFailure = true;
-      const inner = stepsToKeep(program, program.actions[spec.uses ?? ""]?.steps ?? [], result);
+      const inner = stepsToKeep(program, program.actions[spec.uses ?? ""]?.steps ?? [], result, ignoreCleanup);
       steps[id] = { phase: "Skipped", isInterrupted: true, steps: inner.steps };
       isIntact &&= inner.isIntact;
     } else {
@@ -32,4 +33,29 @@ export function stepsToKeep(
     }
   }
   return { steps, isIntact };
+}
+
+const readsAttempt = (...values: unknown[]): boolean => /(run|job)\.attempt/.test(JSON.stringify(values));
+
+/** Reports whether both the kept steps of a job and its remaining work get the attempt number. */
+export function mixesAttempts(program: Program, job: JobSpec, workflowEnv: unknown, kept: Result["steps"]): boolean {
+  const readers = new Set<"kept" | "remaining">(readsAttempt(job.outputs) ? ["remaining"] : []);
+  function visit(specs: readonly StepSpec[] = [], results: Result["steps"] = {}, inherited: unknown = []): void {
+    for (const { id = "", run, env, uses = "", with: inputs } of specs.filter(({ suspend }) => !suspend)) {
+      const result = results[id];
+      const action = program.actions[uses];
+      const values = [inherited, run, env, inputs, action?.env];
+      const isKept = result !== undefined && !result.isInterrupted;
+      if (isKept && result.phase === "Skipped") continue;
+      if (action && !isKept) {
+        visit(action.steps, result?.steps, values);
+        continue;
+      }
+      const scripts = action?.steps.filter((step) => result?.steps?.[step.id ?? ""]?.phase !== "Skipped") ?? [{}];
+      if (scripts.some((step: StepSpec) => readsAttempt(values, step.run, step.env)))
+        readers.add(isKept ? "kept" : "remaining");
+    }
+  }
+  visit(job.steps, kept, [workflowEnv, job.env]);
+  return readers.size === 2;
 }

@@ -10,7 +10,6 @@ import {
   instanceKey,
   isUnfinished,
   type JobResult,
-  needsOf,
   type RunState,
   required,
   retryApplies,
@@ -76,13 +75,13 @@ export function jobStatus(
 export function hasCleanupJobsLeft(run: RunState): boolean {
   return Object.entries(run.workflow.jobs).some(([id, job]) => {
     if (run.jobs.has(id)) return false;
-    if (!needsOf(job).every((need) => run.jobs.has(need))) return hasStatusFunction(job.if);
+    if (!dependenciesOf(run.workflow, id).every((need) => run.jobs.has(need))) return hasStatusFunction(job.if);
     return job.uses !== undefined || holds(job.if, runContexts(run), jobStatus(run, id, true));
   });
 }
 
 function* runJob(run: RunState, id: string, job: JobSpec): Task<JobResult> {
-  yield () => needsOf(job).every((need) => run.jobs.has(need));
+  yield () => dependenciesOf(run.workflow, id).every((need) => run.jobs.has(need));
   const contexts = runContexts(run);
   const holdsNormally = holds(job.if, contexts, jobStatus(run, id, false));
   const runsNormally = holdsNormally || run.startedMatrices.has(id);

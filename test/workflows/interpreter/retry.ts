@@ -3,7 +3,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { Program } from "../generator/program.ts";
 import type { RetrySpec } from "../generator/retry.ts";
 import { hasStatusFunction, holds, tryEvaluate } from "./expressions.ts";
-import { anyStepRan, stepsToKeep } from "./failed-step.ts";
+import { anyStepRan, mixesAttempts, stepsToKeep } from "./failed-step.ts";
 import { jobStatus } from "./jobs.ts";
 import { downloadsOf } from "./script.ts";
 import {
@@ -13,11 +13,13 @@ import {
   isUnfinished,
   type JobResult,
   needsOf,
+  neverRan,
   newRunState,
   required,
   runContexts,
   type StoredRun,
 } from "./state.ts";
+import { isUndone, mayBeUndone, undoesOf, undoneAndNeeded } from "./undone.ts";
 import { declarationsOf, expandMatrix, resolveInputs } from "./values.ts";
 
 /** Returns the state in which the next attempt starts, or undefined if the Retry is rejected. */
@@ -34,6 +36,7 @@ export function applyRetry(
     ...newRunState(workflow, inputs, old.scheduledTime),
     attempt: old.attempt + 1,
     attempts: old.attempts,
+    history: [...old.history, old.jobs],
   };
   /** The old results, with the new inputs and attempt number. */
   const current = { ...next, jobs: old.jobs };
@@ -77,12 +80,18 @@ export function applyRetry(
   if (requested.length === 0) return isCalled ? current : undefined;
 
   const isNewlyWanted = (id: string) => neverRan(resultOf(id)) && !resultOf(id).isInterrupted && isWanted(id);
-  const cleanup = candidates.filter(
-    (id) => isNewlyWanted(id) || resultOf(id).ranForStop || isCleanupJob(current, specOf(id)),
-  );
-  const dependents = dependentsOf([...requested, ...gated, ...cleanup]);
+  const hasFinishedUndoing = (id: string) => undoesOf(specOf(id)).length > 0 && resultOf(id).phase === "Succeeded";
+  const cleansUp = (id: string) => resultOf(id).ranForStop || isCleanupJob(current, specOf(id));
+  const cleanup = candidates.filter((id) => isNewlyWanted(id) || (cleansUp(id) && !hasFinishedUndoing(id)));
+  /** The jobs that run again as a whole because of cleanup. Each round can find undone jobs that the last round's jobs need. */
+  const forCleanup = [...cleanup];
+  for (const _round of ids) {
+    const causes = [...requested, ...gated, ...forCleanup];
+    forCleanup.push(...undoneAndNeeded(current, [...causes, ...dependentsOf(causes)], applied));
+  }
+  const dependents = dependentsOf([...requested, ...gated, ...forCleanup]);
   const keepsInstances = (id: string) =>
-    resultOf(id).instances && ![...changed, ...dependents, ...gated, ...cleanup].includes(id);
+    resultOf(id).instances && ![...changed, ...dependents, ...gated, ...forCleanup].includes(id);
   const isInvalid = (id: string) => !tryEvaluate(() => expandMatrix(specOf(id), runContexts(current)));
   if (recomputed.filter(keepsInstances).some(isInvalid)) return undefined;
   for (const [cause, jobs] of Object.entries({ selected, changed, recomputed, gated, cleanup, dependents })) {
@@ -93,10 +102,10 @@ export function applyRetry(
     const isOutdated = [...changed, ...dependents].includes(id);
     for (const [index, { hasBatch, phase, matrix }] of (result.instances ?? [result]).entries()) {
       if (matrix && (!keepsInstances(id) || (recomputed.includes(id) && hasMoved(current, id, index)))) continue;
-      if (retry.failedItems && hasBatch && phase !== "Succeeded" && !isOutdated)
+      if (retry.failedItems && hasBatch && phase !== "Succeeded" && !isOutdated && !isUndone(old, id))
         next.continuedBatches.add(instanceKey(id, matrix));
     }
-    if (isOutdated || gated.includes(id) || cleanup.includes(id)) continue;
+    if (isOutdated || gated.includes(id) || forCleanup.includes(id)) continue;
     if (!requested.includes(id)) next.jobs.set(id, result);
     else {
       for (const [index, instance] of result.instances?.entries() ?? []) {
@@ -109,8 +118,12 @@ export function applyRetry(
   for (const id of ids.filter((each) => !next.jobs.has(each))) {
     if (!dependents.includes(id) && !isWanted(id)) continue;
     const isStale =
-      changedInputs.length > 0 || dependents.includes(id) || (cleanup.includes(id) && "strategy" in specOf(id));
-    const isWhole = [...changed, ...dependents, ...gated, ...cleanup].includes(id);
+      changedInputs.length > 0 ||
+      isUndone(old, id) ||
+      dependents.includes(id) ||
+      (forCleanup.includes(id) && "strategy" in specOf(id));
+    const followsCleanupJob = retry.fromFailedStep && !retry.ignoreCleanup && mayBeUndone(old, id);
+    const isWhole = [...changed, ...dependents, ...gated, ...forCleanup].includes(id);
     const remaining =
       recomputed.includes(id) && !isWhole && tryEvaluate(() => expandMatrix(specOf(id), runContexts(current)));
     for (const [index, result] of (resultOf(id).instances ?? [resultOf(id)]).entries()) {
@@ -118,21 +131,33 @@ export function applyRetry(
       if (remaining && !remaining.some((matrix) => instanceKey(id, matrix) === key)) continue;
       if (result.phase === "Succeeded" || next.keptInstances.has(key)) continue;
       if (result.called) {
-        const { failedItems = false, fromFailedStep = false, restartSuccessful } = retry;
+        const { failedItems = false, fromFailedStep = false, ignoreCleanup = false, restartSuccessful } = retry;
         const startsAgain =
-          [...changed, ...dependents, ...gated, ...(result.matrix ? cleanup : [])].includes(id) ||
+          followsCleanupJob ||
+          isUndone(old, id) ||
+          [...changed, ...dependents, ...gated, ...(result.matrix ? forCleanup : [])].includes(id) ||
           (remaining && instanceKey(id, remaining[index]) !== key) ||
           JSON.stringify(specOf(id).with ?? {}).includes("run.attempt") ||
           (restartSuccessful && !failedItems && !fromFailedStep);
         const inner =
-          !startsAgain && applyRetry(program, result.called, { failedItems, fromFailedStep }, applied, true);
+          !startsAgain &&
+          applyRetry(program, result.called, { failedItems, fromFailedStep, ignoreCleanup }, applied, true);
         if (inner) next.continuedCalls.set(key, { last: result.called, next: inner });
         else if (fromFailedStep) return undefined;
       }
       if (!retry.fromFailedStep) continue;
       const { steps, isIntact } = stepsToKeep(program, specOf(id).steps ?? [], result);
       const { workspace } = result;
-      if (workspace && isIntact && !isStale && specOf(id).isolation !== "Pod") {
+      const isOverridden =
+        anyStepRan(steps) && stepsToKeep(program, specOf(id).steps ?? [], result, retry.ignoreCleanup).isIntact;
+      if (workspace && (isIntact || isOverridden) && !isStale && specOf(id).isolation !== "Pod") {
+        const isMixed = mixesAttempts(program, specOf(id), workflow.env, steps);
+        if (isMixed || (followsCleanupJob && anyStepRan(steps))) {
+          if (isMixed) applied.add("Retry: a job would see two attempt numbers");
+          if (followsCleanupJob) applied.add("Retry: a job cannot continue after a cleanup job");
+          return undefined;
+        }
+        if (!isIntact) applied.add("Retry: ignores a cleanup step");
         if (anyStepRan(steps)) applied.add("Retry: keeps the steps before a failed step");
         next.continuedJobs.set(key, { steps, workspace, artifacts: workspace.artifacts });
       } else if (anyStepRan(steps)) {
@@ -147,8 +172,6 @@ export function applyRetry(
   return next;
 }
 
-const neverRan = (result: JobResult): boolean => conclusionOf(result) === "skipped";
-
 function isCleanupJob(run: StoredRun, job: JobSpec): boolean {
   return (["Failed", "Cancelled"] as const).some((phase) => {
     const jobs = new Map(needsOf(job).map((need) => [need, { phase }]));
@@ -161,7 +184,7 @@ function isCleanupJob(run: StoredRun, job: JobSpec): boolean {
 }
 
 /** Reports whether a step that is expected to start names an artifact that a kept job has not produced. */
-export function lacksKeptArtifact(old: StoredRun, { workflow, jobs: kept }: StoredRun): boolean {
+export function lacksKeptArtifact(old: StoredRun, { workflow, jobs: kept }: StoredRun, producers = kept): boolean {
   const canSkip = (id: string) =>
     kept.has(id) ? conclusionOf(required(kept.get(id))) !== "success" : workflow.jobs[id]?.if !== undefined;
   const mayStaySkipped = (id: string) =>
@@ -172,7 +195,7 @@ export function lacksKeptArtifact(old: StoredRun, { workflow, jobs: kept }: Stor
     .filter(({ from }) => !from.includes(".instances."))
     .some(({ from }) => {
       const [, id = "", , name] = from.split(".");
-      const producer = kept.get(id);
+      const producer = producers.get(id);
       return producer && name && !(producer.instances ?? [producer]).some(({ artifacts = {} }) => name in artifacts);
     });
 }

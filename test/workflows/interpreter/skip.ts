@@ -12,10 +12,13 @@ import {
   instanceKey,
   isUnfinished,
   type JobResult,
+  needsOf,
+  neverRan,
   newRunState,
   required,
   type StoredRun,
 } from "./state.ts";
+import { isUndone, runsIf, undoesOf, undoneAndNeeded } from "./undone.ts";
 import { declarationsOf } from "./values.ts";
 
 export const outputNames = (job: JobSpec, called: WorkflowSpec | undefined): string[] =>
@@ -59,10 +62,31 @@ export function applySkip(
     attempt: old.attempt + 1,
     attempts: new Map(attempts),
     hasChangedInputs,
+    history: [...old.history, old.jobs],
   };
   const skipped: JobResult = { phase: "Skipped", isTolerated: true, outputs };
-  for (const [other, result] of old.jobs)
-    if (other !== id && !dependenciesOf(workflow, other).includes(id)) next.jobs.set(other, result);
+  const current = { ...next, jobs: old.jobs };
+  const gated = Object.values(outputs).some(Boolean) ? gatesBeforeReaders(program, old, id) : [];
+  if (gated.includes(id) && selected.some((member) => hasOpenedGate(job, member))) {
+    applied.add("Skip: supplies no values after the job's own gate");
+    return undefined;
+  }
+  const repeated = gated.filter((other) => other !== id);
+  const notRunning = instances?.some(({ isFailFastVictim }) => isFailFastVictim) ? undefined : id;
+  for (const _round of old.jobs) {
+    const known = reopenedBy(old, id, repeated);
+    const undone = undoneAndNeeded(current, known, applied, notRunning);
+    repeated.push(...undone.filter((other) => !known.includes(other) || (other === id && instances)));
+  }
+  const reopened = reopenedBy(old, id, repeated);
+  const followsRepeat = [id, ...dependenciesOf(workflow, id)].some((other) => repeated.includes(other));
+  if (followsRepeat && (instances || mustRun(current, id, repeated, reopened))) {
+    applied.add("Skip: a job must run after a repeated job");
+    return undefined;
+  }
+  if (gated.some((other) => dependenciesOf(workflow, id).includes(other)))
+    applied.add("Skip: an earlier gate asks again");
+  for (const [other, result] of old.jobs) if (!reopened.includes(other)) next.jobs.set(other, result);
   if (instances) next.startedMatrices.add(id);
   else next.jobs.set(id, skipped);
   if (!instances && attempts.has(id)) next.attempts.set(id, required(attempts.get(id)) + 1);
@@ -70,12 +94,51 @@ export function applySkip(
     const { matrix = {}, called, isFailFastVictim } = instance;
     const key = instanceKey(id, matrix);
     if (!isFailFastVictim) next.keptInstances.set(key, selected.includes(instance) ? { ...skipped, matrix } : instance);
-    else if (called)
+    else if (called && !isUndone(old, id))
       next.continuedCalls.set(key, { last: called, next: required(applyRetry(program, called, {}, applied, true)) });
   }
-  if (lacksKeptArtifact(old, next)) return undefined;
+  const producers = new Map(next.jobs);
+  if (instances && notRunning) producers.set(id, { ...skipped, instances: [...next.keptInstances.values()] });
+  if (lacksKeptArtifact(old, next, producers)) return undefined;
   applied.add(instances ? "Skip: skips an instance" : "Skip: skips a job");
   return next;
+}
+
+/** Returns the jobs with gates that come before a job that the outputs of the skipped job affect. */
+function gatesBeforeReaders(program: Program, { workflow, jobs }: StoredRun, skipped: string): string[] {
+  const reads = (id: string) =>
+    new RegExp(`needs\\.${skipped}\\.(outputs|instances)`).test(JSON.stringify(workflow.jobs[id]));
+  return [...jobs.keys()]
+    .filter((id) => [id, ...dependenciesOf(workflow, id)].some(reads))
+    .flatMap((id) => dependenciesOf(workflow, id))
+    .filter((id) => hasGate(program, required(workflow.jobs[id])) && !neverRan(required(jobs.get(id))));
+}
+
+function reopenedBy({ workflow, jobs }: StoredRun, skipped: string, repeated: readonly string[]): string[] {
+  return [...jobs].flatMap(([id, { phase, isTolerated }]) => {
+    const job = required(workflow.jobs[id]);
+    const dependencies = dependenciesOf(workflow, id);
+    if ([id, ...dependencies].includes(skipped) || repeated.includes(id)) return id;
+    const staysSkipped = phase === "Skipped" && isTolerated && job.if === undefined && undoesOf(job).length === 0;
+    return !staysSkipped && dependencies.some((other) => repeated.includes(other)) ? id : [];
+  });
+}
+
+/** Reports whether a job cannot stay skipped while its dependencies run again. */
+function mustRun(run: StoredRun, id: string, repeated: readonly string[], reopened: readonly string[]): boolean {
+  const job = required(run.workflow.jobs[id]);
+  if (undoesOf(job).length > 0 || reopened.some((need) => `${job.if}`.includes(`needs.${need}.outputs`))) return true;
+  const failure = reopened.map((other) => [other, repeated.includes(other) ? "Failed" : "Skipped"] as const);
+  return reopened
+    .filter((other) => needsOf(run.workflow.jobs[other]).includes(id))
+    .some((other) => runsIf(run, other, [...failure, [id, "Succeeded"]]) && !runsIf(run, other, failure));
+}
+
+function hasOpenedGate(job: JobSpec, { called, steps = {} }: JobResult): boolean {
+  if (!called) return job.steps?.some(({ id = "", suspend }) => suspend && steps[id]?.phase === "Succeeded") ?? false;
+  return Object.entries(called.workflow.jobs).some(([id, inner]) =>
+    membersOf(called, id).some((member) => hasOpenedGate(inner, member)),
+  );
 }
 
 function membersOf({ jobs }: StoredRun, id: string): readonly JobResult[] {

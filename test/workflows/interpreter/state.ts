@@ -194,6 +194,8 @@ export function runContexts({
 export const isUnfinished = (job: JobResult): boolean =>
   job.isInterrupted || ["failure", "cancelled"].includes(conclusionOf(job));
 
+export const neverRan = (result: JobResult): boolean => conclusionOf(result) === "skipped";
+
 export const needsOf = (job: JobSpec | undefined): string[] => [job?.needs ?? []].flat().map(String);
 
 /** Returns the direct and indirect dependencies of a job. */
@@ -213,6 +215,8 @@ export const newRunState = (workflow: WorkflowSpec, inputs: Contexts, scheduledT
   attempt: 1,
   hasChangedInputs: false,
   jobs: new Map<string, JobResult>(),
+  /** The results of the earlier attempts. A kept result is the same object in each. */
+  history: [] as ReadonlyMap<string, JobResult>[],
   keptInstances: new Map<string, JobResult>(),
   startedMatrices: new Set<string>(),
   continuedBatches: new Set<string>(),

@@ -67,7 +67,7 @@ webhooks:
   (dict "name" "scheduled-templates.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows" "actions")
     "matchConditions" (list $changed $cannotRun))
   (dict "name" "retry-inputs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "workflowactions")
-    "matchConditions" (list (dict "name" "has-inputs" "expression" "has(object.spec.retry) && has(object.spec.retry.inputs)") $cannotRun))
+    "matchConditions" (list (dict "name" "is-retry" "expression" "object.spec.action == 'Retry'") $cannotRun))
   (dict "name" "skip-jobs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "workflowactions")
     "matchConditions" (list (dict "name" "is-skip" "expression" "object.spec.action == 'Skip'") $cannotRun))
   (dict "name" "artifact-inputs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "workflowruns" "workflowactions")

@@ -93,6 +93,7 @@ class WorkflowActionMethods(Feature):
         restart_successful: bool = False,
         failed_items: bool = False,
         from_failed_step: bool = False,
+        ignore_cleanup: bool = False,
         inputs: Mapping[str, Any] | None = None,
         wait: bool = True,
         timeout_seconds: float = 30,
@@ -103,12 +104,14 @@ class WorkflowActionMethods(Feature):
         `node_field_selector` retries only the matching jobs, and `restart_successful` includes those that
         succeeded. `failed_items` runs only the failed and unfinished items of jobs with `batch`.
         `from_failed_step` continues each failed job from its failed step, with its existing files. With it,
-        `job` keeps the instances that succeeded.
+        `job` keeps the instances that succeeded, and `ignore_cleanup` continues even if a cleanup step or job
+        has run.
         `inputs` changes the values of inputs. Raises `ActionError` if the run has not finished, or if
         there is nothing to retry.
         """
         retry = retry_selection(job, all_jobs, node_field_selector, restart_successful, from_failed_step)
         retry |= without_none(failedItems=failed_items or None, fromFailedStep=from_failed_step or None)
+        retry |= without_none(ignoreCleanup=ignore_cleanup or None)
         retry |= without_none(inputs=None if inputs is None else dict(inputs))
         return perform_action(self._api, "Retry", name, retry, wait, timeout_seconds)
 

@@ -1,0 +1,63 @@
+/** Follows "Undone jobs" in docs/reference/workflow-rules.md. */
+import type { JobSpec } from "#api/kinds/job.ts";
+import { hasStatusFunction, holds } from "./expressions.ts";
+import { jobStatus } from "./jobs.ts";
+import { dependenciesOf, neverRan, type Phase, required, runContexts, type StoredRun } from "./state.ts";
+
+export const undoesOf = (job: JobSpec | undefined): string[] => [job?.undoes ?? []].flat();
+
+/** Returns the dependents that have run since a job got its result. */
+function ranAfter({ workflow, jobs, history }: StoredRun, id: string): string[] {
+  const since = [...history, jobs].filter((results) => results.get(id) === jobs.get(id));
+  return Object.keys(workflow.jobs).filter(
+    (other) =>
+      dependenciesOf(workflow, other).includes(id) && since.some((results) => !neverRan(required(results.get(other)))),
+  );
+}
+
+const undoersOf = (run: StoredRun, id: string): string[] =>
+  ranAfter(run, id).filter((other) => undoesOf(run.workflow.jobs[other]).includes(id));
+
+export const isUndone = (run: StoredRun, id: string): boolean => undoersOf(run, id).length > 0;
+
+export const mayBeUndone = (run: StoredRun, id: string): boolean =>
+  ranAfter(run, id)
+    .map((other) => required(run.workflow.jobs[other]))
+    .some((job) => job.undoes === undefined && hasStatusFunction(job.if));
+
+/** Evaluates a job's condition as if other jobs had ended in the given phases. */
+export function runsIf(run: StoredRun, id: string, phases: readonly (readonly [string, Phase])[]): boolean {
+  const jobs = new Map(run.jobs);
+  for (const [other, phase] of phases) jobs.set(other, { phase, outputs: run.jobs.get(other)?.outputs ?? {} });
+  const assumed = { ...run, jobs };
+  const condition = run.workflow.jobs[id]?.if;
+  return condition === undefined || holds(condition, runContexts(assumed), jobStatus(assumed, id, false));
+}
+
+/**
+ * Returns the undone jobs that the next attempt needs.
+ *
+ * @param reopened the jobs that get a new result
+ * @param skipped the job among them that does not run
+ */
+export function undoneAndNeeded(
+  run: StoredRun,
+  reopened: readonly string[],
+  applied: Set<string>,
+  skipped?: string,
+): string[] {
+  const { workflow, jobs } = run;
+  const successes = reopened.map((id) => [id, "Succeeded"] as const);
+  function isNeeded(id: string, cleanup: string): boolean {
+    const between = dependenciesOf(workflow, cleanup).filter((other) => dependenciesOf(workflow, other).includes(id));
+    const isUsed = between.some((other) => reopened.includes(other) && other !== skipped);
+    if (!isUsed && runsIf(run, cleanup, successes)) return false;
+    if (!reopened.includes(id))
+      applied.add(isUsed ? "undoes: repeats a setup job" : "undoes: repeats after a rollback");
+    return true;
+  }
+  return [...jobs]
+    .filter(([, result]) => !neverRan(result))
+    .map(([id]) => id)
+    .filter((id) => undoersOf(run, id).some((cleanup) => cleanup !== skipped && isNeeded(id, cleanup)));
+}
