@@ -1,86 +1,231 @@
-/** The temporary files of jobs, and the files that finished jobs leave on a small volume. */
+/**
+ * Tests the workspaces and artifacts of jobs with real programs: ownership, lifetime, and which artifact wins when names
+ * collide.
+ */
 import { existsSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { hasDiskPressure } from "#controllers/pods.ts";
+import {
+  actions,
+  persistentWorkspaces,
+  runs,
+  runtimes,
+  workflowActions,
+  workflowRuns,
+  workflows,
+} from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { componentEntry } from "./support/entry.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 
-/** A local cluster does not limit its volumes, so this gives each executor the flag of a Pod with a `sizeLimit` of 100 MiB. */
-const limitVolume = `
-  const root = process.argv.find((arg) => arg.startsWith("--workspace-root="))?.split("=")[1];
-  const budget = { name: "volume workspace", paths: [root], bytes: 100 * 2 ** 20 };
-  if (process.argv.includes("executor")) process.argv.push("--storage=" + JSON.stringify(budget));`;
+const jobWorkspaceTtlSeconds = 1;
 
 let cluster: TestCluster;
+let outside: string;
 beforeAll(async () => {
-  const entry = componentEntry().toSpliced(1, 0, `--import=data:text/javascript,${encodeURIComponent(limitVolume)}`);
-  cluster = await TestCluster.start({ entry });
+  outside = await mkdtemp(join(tmpdir(), "krt-test-"));
+  cluster = await TestCluster.start({ jobWorkspaceTtlSeconds });
   await cluster.create(persistentVolumeClaims, claim);
-  await cluster.create(runtimes, bashRuntime({ confinement: "BestEffort" }));
+  await cluster.create(runtimes, bashRuntime({ replicas: 2 }));
+  await cluster.ready("bash", 2);
 });
-afterAll(() => cluster?.stop());
+afterAll(async () => {
+  await cluster?.stop();
+  await rm(outside, { recursive: true, force: true });
+});
 
-const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
-const eventually = <T>(read: () => T) => expect.poll(read, { timeout: 60_000 });
-const write = (mebibytes: number) => `head -c ${mebibytes}M /dev/zero >> data`;
-const waitFor = (name: string) => `until [ -e ${cluster.directory}/${name} ]; do sleep 0.1; done`;
-const signal = (name: string) => writeFile(`${cluster.directory}/${name}`, "");
-const phaseOf = async (name: string) => (await cluster.workflowFinished(name)).status?.phase;
+const step = (name: string, run: string, more: object = {}) => ({ name, run, ...more });
+const job = (...steps: object[]) => ({ "runs-on": "bash", steps: steps as ReturnType<typeof step>[] });
 
-async function start(name: string, ...scripts: string[]): Promise<void> {
-  const steps = scripts.map((run) => ({ run }));
-  await cluster.create(workflowRuns, workflowRun(name, { job: { "runs-on": "bash", steps } }));
+async function workspacesOf({ metadata }: WorkflowRun): Promise<PersistentWorkspace[]> {
+  const labelSelector = `${labels.workflowRunUID}=${metadata.uid}`;
+  return (await cluster.client.of(persistentWorkspaces).list({ namespace, labelSelector })).items;
 }
 
-async function runsWithFiles(): Promise<(string | undefined)[]> {
-  const { items } = await cluster.client.of(persistentWorkspaces).list({ namespace });
-  return items.map(({ metadata }) => metadata.labels?.[labels.workflowRun]);
+/** Waits until a job that has just finished loses its files. Anything that was already waiting has then outlasted the TTL. */
+async function outlastTtl(name: string): Promise<void> {
+  await cluster.create(workflowRuns, workflowRun(name, { brief: job(step("one", "touch file")) }));
+  const ended = await cluster.workflowFinished(name);
+  await expect.poll(async () => (await workspacesOf(ended)).length).toBe(0);
 }
 
-test("steps share a short TMPDIR, which is removed after the job, after a command and after a Retry", async () => {
-  const create = 'test -z "$(ls -A "$TMPDIR")"; echo secret > "$TMPDIR/token"; echo "tmp=$TMPDIR"';
-  const read = 'grep secret "$TMPDIR/token"';
-  await start("tmp", create, read, `test -e fixed; ${create}`, read);
-  const { status } = await cluster.workflowFinished("tmp");
-  expect(status?.jobs?.job?.steps?.map(({ phase }) => phase)).toEqual(["Succeeded", "Succeeded", "Failed", "Skipped"]);
-  const tmp = /tmp=(\/\S+)/.exec((await krt("workflow", "logs", "tmp")).out)?.[1] ?? expect.unreachable();
-  expect(tmp.length).toBeLessThanOrEqual(75);
-  await eventually(() => existsSync(tmp)).toBe(false);
+const act = (name: string, target: string, action: WorkflowActionSpec["action"]) =>
+  cluster.create(workflowActions, { metadata: { name, namespace }, spec: { workflowRef: { name: target }, action } });
 
-  expect(await krt("workflow", "exec", "tmp", "--", "sh", "-ec", `${create}; touch fixed`)).toMatchObject({ code: 0 });
-  await eventually(() => existsSync(tmp)).toBe(false);
-
-  expect(await krt("workflow", "retry", "tmp", "--from-failed-step")).toMatchObject({ code: 0 });
-  expect(await phaseOf("tmp")).toBe("Succeeded");
-  await eventually(() => existsSync(tmp)).toBe(false);
+test("a job keeps its files while a gate holds it longer than the TTL", async () => {
+  const steps = [
+    step("write", "echo kept > file"),
+    { name: "gate", suspend: {} },
+    step("read", "test $(cat file) = kept"),
+  ];
+  const made = await cluster.create(workflowRuns, workflowRun("gated", { held: job(...steps) }));
+  await cluster.until(workflowRuns, "gated", ({ status }) => status?.jobs?.held?.phase === "Suspended");
+  await outlastTtl("after-gated");
+  expect((await workspacesOf(made)).map(({ spec, status }) => [status?.phase, spec.ttlSecondsAfterUnused])).toEqual([
+    ["Bound", undefined],
+  ]);
+  await act("open", "gated", "Resume");
+  expect((await cluster.workflowFinished("gated")).status?.phase).toBe("Succeeded");
+  await expect.poll(async () => (await workspacesOf(made)).length).toBe(0);
 });
 
-test("the files of successful jobs make space first, and a fast writer does not fail for the files of a failed job", async () => {
-  await start("failed", `${write(25)}; false`);
-  expect(await phaseOf("failed")).toBe("Failed");
-  for (const name of ["older", "newer"]) {
-    await start(name, write(20));
-    expect(await phaseOf(name)).toBe("Succeeded");
-  }
-  await eventually(runsWithFiles).not.toContain("older");
-  expect(await runsWithFiles()).toEqual(expect.arrayContaining(["failed", "newer"]));
-
-  await start("large", `${write(85)}; ${waitFor("evicted")}; rm data`);
-  await eventually(runsWithFiles).not.toContain("failed");
-  await signal("evicted");
-  expect(await phaseOf("large")).toBe("Succeeded");
+test("a job keeps its files while it is suspended longer than the TTL", async () => {
+  const waits = `echo kept > file; touch ${outside}/begun; until test -e ${outside}/end; do sleep 0.05; done`;
+  await cluster.create(
+    workflowRuns,
+    workflowRun("stopped", { held: job(step("write", waits), step("read", "test $(cat file) = kept")) }),
+  );
+  await expect.poll(() => existsSync(`${outside}/begun`)).toBe(true);
+  await act("suspend", "stopped", "Suspend");
+  await cluster.until(workflowRuns, "stopped", ({ status }) => status?.suspended === true);
+  await writeFile(`${outside}/end`, "");
+  await cluster.until(workflowRuns, "stopped", ({ status }) => status?.jobs?.held?.steps?.[0]?.phase === "Succeeded");
+  await outlastTtl("after-stopped");
+  expect((await cluster.get(workflowRuns, "stopped")).status?.jobs?.held?.steps?.[1]?.phase).toBe("Waiting");
+  await act("resume", "stopped", "Resume");
+  expect((await cluster.workflowFinished("stopped")).status?.phase).toBe("Succeeded");
 });
 
-test("a Pod that a running job has filled is marked, runs the job's next step, and then accepts other work", async () => {
-  await start("full", `${write(92)}; ${waitFor("marked")}`, "rm data");
-  await eventually(async () => (await cluster.pods("bash")).map(hasDiskPressure)).toEqual([true]);
-  await cluster.create(runs, bashRun("waiting", "true"));
-  await signal("marked");
-  expect(await phaseOf("full")).toBe("Succeeded");
-  expect((await cluster.finished("waiting")).status?.phase).toBe("Succeeded");
+test("a job that uses a Workflow has no workspace, and its WorkflowRun owns its jobs' workspaces", async () => {
+  const looked = `until test -e ${outside}/looked; do sleep 0.05; done`;
+  await cluster.create(workflows, {
+    metadata: { name: "inner", namespace },
+    spec: {
+      jobs: {
+        one: job(step("write", `echo mine > file; ${looked}`), step("read", "test $(cat file) = mine")),
+        two: job(step("look", `${looked}; test ! -e file`)),
+      },
+    },
+  });
+  const outer = await cluster.create(
+    workflowRuns,
+    workflowRun("outer", { own: job(step("wait", looked)), call: { uses: "inner" } }),
+  );
+  const childName = ({ status }: WorkflowRun) => status?.jobs?.call?.workflowRunName;
+  const called = await cluster.until(workflowRuns, "outer", (run) => childName(run) !== undefined);
+  const isRunning = ({ status }: WorkflowRun) =>
+    ["one", "two"].every((id) => status?.jobs?.[id]?.steps?.[0]?.startTime !== undefined);
+  const child = await cluster.until(workflowRuns, childName(called) ?? "", isRunning);
+  await cluster.until(workflowRuns, "outer", ({ status }) => status?.jobs?.own?.steps?.[0]?.startTime !== undefined);
+  const ownedBy = async (owner: WorkflowRun) =>
+    (await workspacesOf(owner)).map(({ metadata }) => [
+      metadata.labels?.[labels.job],
+      metadata.ownerReferences?.map(({ uid, controller }) => controller === true && uid === owner.metadata.uid),
+    ]);
+  expect(await ownedBy(outer)).toEqual([["own", [true]]]);
+  expect((await ownedBy(child)).sort()).toEqual([
+    ["one", [true]],
+    ["two", [true]],
+  ]);
+  await writeFile(`${outside}/looked`, "");
+  expect((await cluster.workflowFinished("outer")).status).toMatchObject({ phase: "Succeeded", progress: "2/2" });
+});
+
+test("each matrix instance and each attempt of a job has a separate workspace", async () => {
+  const alone = 'test ! -e file && echo "${{ strategy.job-index }}" > file';
+  const once = `test ! -e file; touch file; test -e ${outside}/second || { touch ${outside}/second; exit 1; }`;
+  const made = await cluster.create(
+    workflowRuns,
+    workflowRun("own", {
+      many: {
+        ...job(step("one", alone), step("two", 'test "$(cat file)" = "${{ strategy.job-index }}"')),
+        strategy: { matrix: { n: [1, 2, 3] } },
+      },
+      again: { ...job(step("one", once)), retry: { attempts: 2, backoff: "0s" } },
+    }),
+  );
+  const ended = await cluster.workflowFinished("own");
+  expect(ended.status).toMatchObject({ phase: "Succeeded", jobs: { again: { attempt: 2 } } });
+  const names = new Set<string>();
+  const labelSelector = `${labels.workflowRunUID}=${made.metadata.uid}`;
+  for (const { spec } of (await cluster.client.of(runs).list({ namespace, labelSelector })).items)
+    names.add(spec.workspace?.name ?? "");
+  expect(names.size).toBe(5);
+});
+
+test("the steps of an Action run in the calling job's workspace, even without `with`", async () => {
+  await cluster.create(actions, {
+    metadata: { name: "add", namespace },
+    spec: {
+      inputs: { text: { default: "plain" } },
+      steps: [step("write", 'echo "${{ inputs.text }}" >> file'), step("count", "wc -l < file > lines")],
+    },
+  });
+  const made = await cluster.create(
+    workflowRuns,
+    workflowRun("acting", {
+      work: job(
+        step("own", "echo own > file"),
+        { name: "bare", uses: "add" },
+        { name: "said", uses: "add", with: { text: "said" } },
+        step("read", 'test "$(cat file)" = "own\nplain\nsaid" && test $(cat lines) = 3'),
+      ),
+    }),
+  );
+  const ended = await cluster.workflowFinished("acting");
+  expect(ended.status, JSON.stringify(ended.status?.jobs)).toMatchObject({ phase: "Succeeded" });
+  const labelSelector = `${labels.workflowRunUID}=${made.metadata.uid}`;
+  const { items } = await cluster.client.of(runs).list({ namespace, labelSelector });
+  expect(items).toHaveLength(6);
+  expect(new Set(items.map(({ spec }) => spec.workspace?.name)).size).toBe(1);
+});
+
+test("if several artifacts share a name, the consumer gets the one from the last successful step", async () => {
+  const leave = (text: string, file = "x") => `echo ${text} > "$KRUNTIME_ARTIFACTS_DIR/${file}"`;
+  await cluster.create(
+    workflowRuns,
+    workflowRun("names", {
+      make: job(
+        step("first", `${leave("first")}; ${leave("alone", "y")}`),
+        step("second", leave("second")),
+        step("failing", `${leave("third")}; exit 1`, { "continue-on-error": true }),
+        step("last", "true"),
+      ),
+      take: {
+        ...job(
+          step("check", 'test "$(cat x y)" = "second\nalone"', {
+            artifacts: ["x", "y"].map((path) => ({ from: `jobs.make.artifacts.${path}`, path })),
+          }),
+        ),
+        needs: ["make"],
+      },
+    }),
+  );
+  const { status } = await cluster.workflowFinished("names");
+  expect(status, JSON.stringify(status?.jobs)).toMatchObject({ phase: "Succeeded" });
+  const second = await cluster.get(runs, status?.jobs?.make?.steps?.[1]?.runName ?? "");
+  expect(status?.jobs?.make?.artifacts?.x?.location.filesystem?.path).toBe(`runs/${second.metadata.uid}/artifacts/x`);
+});
+
+test("if the jobs' Runtimes share no store, the consumer fails with a reason before its first Run is created", async () => {
+  await cluster.create(persistentVolumeClaims, { ...claim, metadata: { name: "other", namespace } });
+  const other = { artifactStore: { driver: "Filesystem" as const, filesystem: { volumeClaimName: "other" } } };
+  await cluster.create(runtimes, bashRuntime({ ...other, replicas: 0 }, "elsewhere"));
+  const made = await cluster.create(
+    workflowRuns,
+    workflowRun("apart", {
+      make: job(step("leave", 'touch "$KRUNTIME_ARTIFACTS_DIR/x"')),
+      take: {
+        ...job(
+          step("first", "true"),
+          step("use", "true", { artifacts: [{ from: "jobs.make.artifacts.x", path: "x" }] }),
+        ),
+        "runs-on": "elsewhere",
+        needs: ["make"],
+      },
+    }),
+  );
+  const { status } = await cluster.workflowFinished("apart");
+  expect(status?.jobs?.take).toMatchObject({
+    phase: "Failed",
+    reason: "ArtifactStoreMismatch",
+    message: expect.stringContaining("use different artifact stores: claim artifacts and claim other"),
+  });
+  const labelSelector = `${labels.workflowRunUID}=${made.metadata.uid}`;
+  expect((await cluster.client.of(runs).list({ namespace, labelSelector })).items).toHaveLength(1);
 });

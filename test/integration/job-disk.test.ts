@@ -1,0 +1,86 @@
+/** The temporary files of jobs, and the files that finished jobs leave on a small volume. */
+import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { labels } from "#api/labels.ts";
+import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { hasDiskPressure } from "#controllers/pods.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
+import { componentEntry } from "./support/entry.ts";
+import { krtHere } from "./support/krt-in-process.ts";
+
+/** A local cluster does not limit its volumes, so this gives each executor the flag of a Pod with a `sizeLimit` of 100 MiB. */
+const limitVolume = `
+  const root = process.argv.find((arg) => arg.startsWith("--workspace-root="))?.split("=")[1];
+  const budget = { name: "volume workspace", paths: [root], bytes: 100 * 2 ** 20 };
+  if (process.argv.includes("executor")) process.argv.push("--storage=" + JSON.stringify(budget));`;
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  const entry = componentEntry().toSpliced(1, 0, `--import=data:text/javascript,${encodeURIComponent(limitVolume)}`);
+  cluster = await TestCluster.start({ entry });
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(runtimes, bashRuntime({ confinement: "BestEffort" }));
+});
+afterAll(() => cluster?.stop());
+
+const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+const eventually = <T>(read: () => T) => expect.poll(read, { timeout: 60_000 });
+const write = (mebibytes: number) => `head -c ${mebibytes}M /dev/zero >> data`;
+const waitFor = (name: string) => `until [ -e ${cluster.directory}/${name} ]; do sleep 0.1; done`;
+const signal = (name: string) => writeFile(`${cluster.directory}/${name}`, "");
+const phaseOf = async (name: string) => (await cluster.workflowFinished(name)).status?.phase;
+
+async function start(name: string, ...scripts: string[]): Promise<void> {
+  const steps = scripts.map((run) => ({ run }));
+  await cluster.create(workflowRuns, workflowRun(name, { job: { "runs-on": "bash", steps } }));
+}
+
+async function runsWithFiles(): Promise<(string | undefined)[]> {
+  const { items } = await cluster.client.of(persistentWorkspaces).list({ namespace });
+  return items.map(({ metadata }) => metadata.labels?.[labels.workflowRun]);
+}
+
+test("steps share a short TMPDIR, which is removed after the job, after a command and after a Retry", async () => {
+  const create = 'test -z "$(ls -A "$TMPDIR")"; echo secret > "$TMPDIR/token"; echo "tmp=$TMPDIR"';
+  const read = 'grep secret "$TMPDIR/token"';
+  await start("tmp", create, read, `test -e fixed; ${create}`, read);
+  const { status } = await cluster.workflowFinished("tmp");
+  expect(status?.jobs?.job?.steps?.map(({ phase }) => phase)).toEqual(["Succeeded", "Succeeded", "Failed", "Skipped"]);
+  const tmp = /tmp=(\/\S+)/.exec((await krt("workflow", "logs", "tmp")).out)?.[1] ?? expect.unreachable();
+  expect(tmp.length).toBeLessThanOrEqual(75);
+  await eventually(() => existsSync(tmp)).toBe(false);
+
+  expect(await krt("workflow", "exec", "tmp", "--", "sh", "-ec", `${create}; touch fixed`)).toMatchObject({ code: 0 });
+  await eventually(() => existsSync(tmp)).toBe(false);
+
+  expect(await krt("workflow", "retry", "tmp", "--from-failed-step")).toMatchObject({ code: 0 });
+  expect(await phaseOf("tmp")).toBe("Succeeded");
+  await eventually(() => existsSync(tmp)).toBe(false);
+});
+
+test("the files of successful jobs make space first, and a fast writer does not fail for the files of a failed job", async () => {
+  await start("failed", `${write(25)}; false`);
+  expect(await phaseOf("failed")).toBe("Failed");
+  for (const name of ["older", "newer"]) {
+    await start(name, write(20));
+    expect(await phaseOf(name)).toBe("Succeeded");
+  }
+  await eventually(runsWithFiles).not.toContain("older");
+  expect(await runsWithFiles()).toEqual(expect.arrayContaining(["failed", "newer"]));
+
+  await start("large", `${write(85)}; ${waitFor("evicted")}; rm data`);
+  await eventually(runsWithFiles).not.toContain("failed");
+  await signal("evicted");
+  expect(await phaseOf("large")).toBe("Succeeded");
+});
+
+test("a Pod that a running job has filled is marked, runs the job's next step, and then accepts other work", async () => {
+  await start("full", `${write(92)}; ${waitFor("marked")}`, "rm data");
+  await eventually(async () => (await cluster.pods("bash")).map(hasDiskPressure)).toEqual([true]);
+  await cluster.create(runs, bashRun("waiting", "true"));
+  await signal("marked");
+  expect(await phaseOf("full")).toBe("Succeeded");
+  expect((await cluster.finished("waiting")).status?.phase).toBe("Succeeded");
+});
