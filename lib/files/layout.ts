@@ -27,8 +27,10 @@ export interface WorkspaceLayout {
   readonly lastWriter: string;
   /** HOME of every Run in it, so that steps of a job share caches and tool settings. */
   readonly home: string;
-  /** TMPDIR of the steps of a job. It can hold credentials, so it is outside the two directories that are saved. */
+  /** Contains `sharedTmp`. It can hold credentials, so it is outside the two directories that are saved. */
   readonly tmp: string;
+  /** TMPDIR of the steps of a job. It is a subdirectory, because a confined Run cannot remove an allowed path itself. */
+  readonly sharedTmp: string;
 }
 
 export interface RunLayout {
@@ -79,6 +81,8 @@ export interface RunIdentity {
 export function workspaceLayout(root: string, name: string): WorkspaceLayout {
   const directory = `${root}/persistent/${component(name)}`;
   const reserved = `${root}/${reservedDirectory}/persistent/${component(name)}`;
+  // The name can be too long for the path of a Unix socket.
+  const tmp = `${root}/${reservedDirectory}/tmp/${sha256(name).slice(0, 24)}`;
   return {
     directory,
     reserved,
@@ -90,8 +94,8 @@ export function workspaceLayout(root: string, name: string): WorkspaceLayout {
     lastWriter: `${reserved}/last-writer`,
     masks: `${reserved}/masks`,
     home: `${reserved}/home`,
-    // The name can be too long for the path of a Unix socket.
-    tmp: `${root}/${reservedDirectory}/tmp/${sha256(name).slice(0, 24)}`,
+    tmp,
+    sharedTmp: `${tmp}/tmp`,
   };
 }
 

@@ -90,6 +90,16 @@ export async function restoreWorkspace(
   await writeMarker(files, layout, uid);
 }
 
+/** Creates the shared TMPDIR. An earlier Run may have removed it, or replaced it with a file or a link. */
+export async function prepareSharedTmp(files: Files, { tmp, sharedTmp }: WorkspaceLayout): Promise<void> {
+  for (const path of [tmp, sharedTmp]) {
+    const found = await files.stat(path);
+    if (found?.kind === "Directory") continue;
+    if (found !== undefined) await files.remove(path);
+    await files.makeDirectory(path);
+  }
+}
+
 /** Removes this workspace's directory and the agent's files next to it. It is not an error if they are already removed. */
 export async function removeWorkspace(files: Files, layout: WorkspaceLayout): Promise<void> {
   await files.remove(layout.tmp);

@@ -12,8 +12,8 @@ export interface Links {
   read(link: string): string;
 }
 
-/** TMPDIR ends with `/RUN_UID/ATTEMPT/tmp` or a hash of the workspace's name, so Runs can share a link to the directory above that. */
-const ownSuffix = /(?<=\/runs)\/[^/]+\/\d+\/tmp$|(?<=\/\.kruntimes\/tmp)\/[0-9a-f]+$/;
+/** TMPDIR ends with `/RUN_UID/ATTEMPT/tmp` or `/WORKSPACE_HASH/tmp`, so Runs can share a link to the directory above that. */
+const ownSuffix = /(?<=\/runs)\/[^/]+\/\d+\/tmp$|(?<=\/\.kruntimes\/tmp)\/[0-9a-f]+\/tmp$/;
 const linkTarget = (tmp: string): string => tmp.replace(ownSuffix, "");
 
 /** Returns a function that returns a short path for the same directory, or the original path if it cannot create a link. */

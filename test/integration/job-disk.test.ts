@@ -1,6 +1,6 @@
 /** The temporary files of jobs, and the files that finished jobs leave on a small volume. */
 import { existsSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
@@ -58,6 +58,18 @@ test("steps share a short TMPDIR, which is removed after the job, after a comman
   expect(await krt("workflow", "retry", "tmp", "--from-failed-step")).toMatchObject({ code: 0 });
   expect(await phaseOf("tmp")).toBe("Succeeded");
   await eventually(() => existsSync(tmp)).toBe(false);
+});
+
+test("a step can remove TMPDIR, or replace it with a file or a link", async () => {
+  const target = `${cluster.directory}/target`;
+  await mkdir(`${target}/kept`, { recursive: true });
+  const remove = 'test ! -L "$TMPDIR"; touch "$TMPDIR/file"; rm -rf "$TMPDIR"';
+  const link = `${remove}; ln -s ${target} "$TMPDIR"; echo "tmp=$TMPDIR"`;
+  await start("replace", remove, `${remove}; touch "$TMPDIR"`, link, link);
+  expect(await phaseOf("replace")).toBe("Succeeded");
+  const tmp = /tmp=(\/\S+)/.exec((await krt("workflow", "logs", "replace")).out)?.[1] ?? expect.unreachable();
+  await eventually(() => existsSync(tmp)).toBe(false);
+  expect(await readdir(target)).toEqual(["kept"]);
 });
 
 test("the files of successful jobs make space first, and a fast writer does not fail for the files of a failed job", async () => {

@@ -9,7 +9,7 @@ import { pendingRestore, pendingSave } from "#api/workspace-save.ts";
 import { type RunLayout, runLayout, type WorkspaceLayout } from "#files/layout.ts";
 import { prepareRun } from "#files/runs.ts";
 import { linkIntoUserWorkspace } from "#files/user-workspace.ts";
-import { prepareWorkspace, WorkspaceLostError } from "#files/workspaces.ts";
+import { prepareSharedTmp, prepareWorkspace, WorkspaceLostError } from "#files/workspaces.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { sharesIn } from "#runtime/agent/sharing/background.ts";
@@ -125,7 +125,7 @@ async function prepareShared(
   }
   if (pendingRestore(workspace)) throw new WorkspaceLostError(`the files of workspace ${name} have not been restored`);
   await workspaces.prepare(workspace, (used) => prepareWorkspace(deps.files, layout, { uid, used }));
-  if (sharesIn(run) !== undefined) await deps.files.makeDirectory(layout.tmp);
+  if (sharesIn(run) !== undefined) await prepareSharedTmp(deps.files, layout);
 }
 
 async function findWorkspace(

@@ -37,7 +37,9 @@ export async function sharedVariables(
   const [written, directories] = await Promise.all([startWith("env"), startWith("path")]);
   const own = spec.mode?.task?.shared?.ownEnv ?? [];
   const inherited = written.entries.filter(({ key }) => !own.includes(key));
-  const { TMPDIR = workspace.tmp, ...handed } = Object.fromEntries(inherited.map(({ key, value }) => [key, value]));
+  const { TMPDIR = workspace.sharedTmp, ...handed } = Object.fromEntries(
+    inherited.map(({ key, value }) => [key, value]),
+  );
   // The record can be saved with the workspace, so it omits the values of Secrets.
   const literals = (spec.env ?? []).flatMap(({ value }) => value ?? []);
   const values = [...literals, ...Object.values(handed)].filter(canSpanLines);

@@ -93,10 +93,11 @@ export class Workspaces {
   async removeTmp({ metadata, status }: PersistentWorkspace): Promise<void> {
     const { client, files, self } = this.#deps;
     if (status?.boundPodUID !== self.podUid) return;
-    const { tmp } = workspaceLayout(files.root, metadata.name);
+    const { tmp, sharedTmp } = workspaceLayout(files.root, metadata.name);
     await this.#withLock(metadata.uid, async () => {
       if (this.#view.isReferenced(metadata.name)) return;
       try {
+        await files.removeDirectory(sharedTmp);
         await files.removeDirectory(tmp);
       } catch (error) {
         if (!isFilesError(error)) throw error;
