@@ -2,6 +2,7 @@ import { exponentialDelay } from "#util/backoff.ts";
 import { parseDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
 import type { Run, RunPhase, RunSpec, RunStatus } from "./kinds/run.ts";
+import { labels } from "./labels.ts";
 import { type Amounts, amountsOf } from "./quantity.ts";
 import { finalRunFailures, type RunFailureReason } from "./reasons.ts";
 import { runPhases } from "./run-phases.ts";
@@ -55,7 +56,7 @@ export interface Retry extends RetryRules {
   /** The total number of attempts, at least 1. */
   readonly maxAttempts: number;
   readonly reasons: readonly RunFailureReason[];
-  /** Set if a policy specifies a single attempt. The program then never starts again, whatever the cause of its failure. */
+  /** Set if a workflow step specifies a single attempt. The program then never starts again, whatever the cause of its failure. */
   readonly atMostOnce?: true;
 }
 
@@ -69,14 +70,16 @@ export const defaultBackoffMs = 1000;
 export const defaultMaxBackoffMs = 60_000;
 
 /** Returns the retry policy with defaults applied. The defaults are one attempt, a 1 s delay and all retryable reasons. */
-export function retryOf(spec: Pick<RunSpec, "retryPolicy">): Retry {
+export function retryOf(spec: Pick<RunSpec, "retryPolicy">, metadata?: Run["metadata"]): Retry {
+  // The CRD defaults `maxAttempts` to 1, so that value is known to be explicit only for a step, whose `attempts` is required.
+  const isStep = metadata?.labels?.[labels.workflowRunUID] !== undefined;
   const policy = spec.retryPolicy;
   const maxBackoffMs = parseDuration(policy?.maxBackoff);
   return {
     maxAttempts: policy?.maxAttempts ?? 1,
     backoffMs: parseDuration(policy?.backoff) ?? defaultBackoffMs,
     reasons: policy?.retryableReasons ?? [],
-    ...(policy?.maxAttempts === 1 && { atMostOnce: true }),
+    ...(isStep && policy?.maxAttempts === 1 && { atMostOnce: true }),
     ...(maxBackoffMs !== undefined && { maxBackoffMs }),
     ...(policy?.retryableExitCodes && { exitCodes: policy.retryableExitCodes }),
   };

@@ -28,7 +28,7 @@ export const recoveryObservers: Observers<typeof runMachine, Seen & ReconcileTim
     if (lost === undefined) return undefined;
     // The Pod was deleted along with its Runtime.
     const reason = runtimeExists ? lost.reason : "RuntimeDeleted";
-    return { reason, message: lost.message, retry: retryOf(run.spec), now };
+    return { reason, message: lost.message, retry: retryOf(run.spec, run.metadata), now };
   },
   RUNTIME_DELETED: ({ run, runtimeExists, now }) =>
     runtimeExists ? undefined : { message: `Runtime ${run.spec.runtime} was deleted`, now },

@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { labels } from "#api/labels.ts";
+import { runs } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { timestamp } from "#util/time.ts";
 import { AgentWorld, pod } from "./support/agent-world.ts";
@@ -60,9 +62,12 @@ test("a program that is killed alone reports OutOfMemory, which a policy for Exi
   expect((await world.untilOver("one")).attempts).toMatchObject([{ reason: "OutOfMemory", exitCode: 137 }]);
 });
 
-test("a Run whose policy specifies one attempt does not start again after a neighbour exhausts the memory", async () => {
+test("a step that specifies one attempt does not start again after a neighbour exhausts the memory", async () => {
   const world = await started();
-  await world.createRun("once", { retryPolicy: { maxAttempts: 1 } });
-  await endContainer(world, ["once"], "OOMKilled");
+  const step = await world.createRun("once", { retryPolicy: { maxAttempts: 1 } });
+  await world.client.of(runs).patch(step.metadata, { metadata: { labels: { [labels.workflowRunUID]: "uid" } } });
+  await world.createRun("defaulted", { retryPolicy: { maxAttempts: 1, backoff: "5s" } });
+  await endContainer(world, ["once", "defaulted"], "OOMKilled");
+  expect(await world.untilOver("defaulted")).toMatchObject({ phase: "Pending", attempt: 1 });
   expect(await world.untilOver("once")).toMatchObject({ phase: "Failed", reason: "PodOutOfMemory", attempt: 1 });
 });

@@ -71,7 +71,8 @@ async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: 
     attempt,
     (now) => {
       const { usage } = attempt;
-      const event = { ...outcomeEvent(outcome, retryOf(attempt.run.spec), now), ...(usage && { usage }) };
+      const retry = retryOf(attempt.run.spec, attempt.run.metadata);
+      const event = { ...outcomeEvent(outcome, retry, now), ...(usage && { usage }) };
       return event.type === "SUCCEED" && attempt.chunk ? { ...event, chunk: attempt.chunk } : event;
     },
     // After the claim, either this agent or the controller that reassigned the Run may have written the status.
