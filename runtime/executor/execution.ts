@@ -173,6 +173,7 @@ export class Execution implements ProcessListener {
     const due = this.#world.clock.monotonic() + graceMs;
     if (this.#killing === undefined) {
       const grace = { due };
+      this.#account.noteTermination();
       this.#killing = { cause, grace, done: killAll(this.#target(), grace, this.#world) };
     }
     this.#killing.grace.due = Math.min(this.#killing.grace.due, due);

@@ -4,6 +4,9 @@ import type { LimitAmounts } from "#api/limits.ts";
 import { type Breach, type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 import type { Counters, ProcessSample } from "./sampler.ts";
 
+/** How much a program that has received SIGTERM can write before a full disk pauses it again. */
+const cleanupBytes = 2 ** 20;
+
 const zero: Counters = { cpuMs: 0, writtenBytes: 0 };
 
 const total = (all: readonly Counters[]): Counters =>
@@ -31,6 +34,7 @@ export class Account {
   processes: readonly ProcessSample[] = [];
   /** The counters of the processes that have exited, except for those that a running parent has taken over. */
   #exited = zero;
+  #writtenAtTermination: number | undefined;
 
   constructor(id: ExecutionId, limits: LimitAmounts, directories: readonly string[], scope = executionKey(id)) {
     this.id = id;
@@ -41,6 +45,16 @@ export class Account {
 
   get counters(): Counters {
     return total([this.#exited, ...this.processes]);
+  }
+
+  /** Whether the program has received SIGTERM, and has written little since then. */
+  get isCleaningUp(): boolean {
+    const before = this.#writtenAtTermination;
+    return before !== undefined && this.counters.writtenBytes - before <= cleanupBytes;
+  }
+
+  noteTermination(): void {
+    this.#writtenAtTermination = this.counters.writtenBytes;
   }
 
   get usage(): RunUsage {

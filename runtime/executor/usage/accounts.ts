@@ -16,6 +16,7 @@ import {
 import { Account } from "./account.ts";
 import { memoryBreach, processBreach } from "./breaches.ts";
 import type { DiskGuard } from "./disk-guard.ts";
+import { pauseOnly } from "./pause.ts";
 import { exceedsOwnPeak, memoryOf, type ProcessSampler } from "./sampler.ts";
 
 export interface AccountsDeps extends KillWorld {
@@ -133,22 +134,11 @@ export class Accounts {
       if (breach !== undefined) this.#kill(scope, breach);
     }
     disk.check(accounts, ({ scope }, breach) => this.#kill(scope, breach));
-    this.#pauseOnly(disk.paused);
+    this.#pausedPids = pauseOnly([...disk.paused], this.#pausedPids, this.#deps.processes);
     const isEnforcing = disk.isFilling || accounts.some(({ limits }) => Object.values(limits).some(Boolean));
     const { minMs, maxMs, factor } = isEnforcing ? enforcing : observing;
     if (!this.#isIdle) this.#schedule(Math.min(maxMs, Math.max(minMs, factor * (clock.monotonic() - start))));
     else if (disk.hasBudgets) this.#schedule(idleMs);
-  }
-
-  /** Parents stop first and continue last, so that a shell with job control does not see its child as suspended. */
-  #pauseOnly(accounts: ReadonlySet<Account>): void {
-    const { processes } = this.#deps;
-    const pids = new Set(
-      [...accounts].flatMap((account) => account.processes.map(({ pid }) => pid)).sort((a, b) => a - b),
-    );
-    for (const pid of pids) if (!this.#pausedPids.has(pid)) processes.signal(pid, "SIGSTOP");
-    for (const pid of [...this.#pausedPids].reverse()) if (!pids.has(pid)) processes.signal(pid, "SIGCONT");
-    this.#pausedPids = pids;
   }
 
   /** There is no grace period, because the program would continue to use what the other Runs need. */
