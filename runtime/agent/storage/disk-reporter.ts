@@ -20,6 +20,8 @@ interface Measurement {
 
 /** How often a report that asks for something is written again, in case the Lease was deleted. */
 const republishMs = 60_000;
+/** How long `status.activeRuns` may still count a Run that has ended. */
+const statusLagMs = 10_000;
 
 const isReleased = ({ metadata, status }: PersistentWorkspace): boolean =>
   metadata.deletionTimestamp !== undefined || status?.phase === "Released";
@@ -30,6 +32,7 @@ export class DiskReporter {
   readonly #view: WorkspaceView;
   /** By workspace UID. Nothing is measured while the disk is less than half full. */
   readonly #sizes = new Map<string, Measurement>();
+  readonly #firstSeen = new WeakMap<PersistentWorkspace, number>();
   #published: DiskReport | undefined;
   #publishedAt = 0;
   #isUpdating = false;
@@ -76,7 +79,7 @@ export class DiskReporter {
     for (const workspace of workspaces) {
       const { metadata, status } = workspace;
       const threshold = evictionThresholdOf(workspace);
-      if (threshold === undefined || status?.activeRuns || this.#view.isReferenced(metadata.name)) continue;
+      if (threshold === undefined || this.#isInUse(workspace)) continue;
       if (isReleased(workspace)) {
         // Another finalizer can keep the object after its files are removed.
         if (metadata.finalizers?.includes(workspaceFinalizer)) leaving.push(await this.#measure(workspace));
@@ -91,6 +94,19 @@ export class DiskReporter {
     );
     this.#expectsSpace = selected.length > 0 || leaving.length > 0;
     return [...new Set(selected)].slice(0, maxEvictions);
+  }
+
+  /**
+   * Trusting a stale `activeRuns` would delete more valuable files instead. The controller checks the count again before it evicts.
+   * A count that persists belongs to a Run that is waiting for this Pod.
+   */
+  #isInUse(workspace: PersistentWorkspace): boolean {
+    if (this.#view.isReferenced(workspace.metadata.name)) return true;
+    if (!workspace.status?.activeRuns) return false;
+    const now = this.#deps.clock.monotonic();
+    const since = this.#firstSeen.get(workspace) ?? now;
+    this.#firstSeen.set(workspace, since);
+    return now - since > statusLagMs;
   }
 
   /** Returns the measured workspaces that were removed after the given time, and forgets the earlier ones. */

@@ -1,0 +1,49 @@
+import { expect, onTestFinished, test } from "vitest";
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { annotations } from "#api/labels.ts";
+import { leases, pods } from "#kube/builtin.ts";
+import type { ExecutorHealth } from "#runtime/executor-client.ts";
+import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { namespace } from "#test/support/action-world.ts";
+import type { AgentDeps } from "../deps.ts";
+import { DiskReporter } from "./disk-reporter.ts";
+
+const workspace = (name: string, threshold: string, status: object) =>
+  ({
+    metadata: { name, uid: name, annotations: { [annotations.evictWhen]: threshold } },
+    spec: { ttlSecondsAfterUnused: 3600 },
+    status,
+  }) as unknown as PersistentWorkspace;
+
+test("a stale count of active Runs does not cost a failed job its files", async () => {
+  const plane = new ControlPlane();
+  onTestFinished(() => plane.stop());
+  const { client, clock } = plane;
+  const pod = await plane.create(pods, {
+    metadata: { name: "pod", namespace },
+    spec: { containers: [{ name: "runtime", image: "x" }] },
+  });
+  const podUid = pod.metadata.uid;
+  const all = [
+    workspace("failed", "NearlyFull", { boundPodUID: podUid }),
+    workspace("succeeded", "HalfFull", { boundPodUID: podUid, activeRuns: 1 }),
+  ];
+  const self = { namespace, pod: "pod", podUid, runtime: "bash" };
+  const deps = { client, clock, self, files: { root: "/w" }, diskUsage: async () => 20_000 };
+  const reporter = new DiskReporter(deps as unknown as AgentDeps, {
+    get: (name) => all.find(({ metadata }) => metadata.name === name),
+    values: () => all,
+    isReferenced: () => false,
+  });
+  const health: Partial<ExecutorHealth> = {
+    storages: [{ usedBytes: 95_000, capacityBytes: 100_000, holdsWorkspaces: true, ageMs: 0 }],
+  };
+  async function evicted(): Promise<unknown> {
+    await reporter.update(health as ExecutorHealth);
+    const { metadata } = await client.of(leases).get(pod.metadata);
+    return JSON.parse(metadata.annotations?.[annotations.diskReport] ?? "{}").evict;
+  }
+  expect(await evicted()).toEqual(["succeeded"]);
+  await plane.elapse(11_000);
+  expect(await evicted()).toEqual(["failed"]);
+});
