@@ -43,7 +43,7 @@ test("a user who may write Leases cannot replace the endpoint of an agent, and K
   const spec = { artifactStore, replicas: 2, drain: { timeout: "1s" } };
   const [first, second] = await Promise.all(
     (await readyRuntime(admin, bashRuntime(namespace, spec))).map((pod) =>
-      until(admin, leases, pod.metadata, () => true),
+      until(admin, leases, pod.metadata, ({ metadata }) => metadata.annotations?.[annotations.endpoint] !== undefined),
     ),
   );
   if (first === undefined || second === undefined) throw new Error("the Runtime does not have two Pods");
