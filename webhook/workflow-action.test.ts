@@ -143,7 +143,7 @@ test.each<[string, string, "nothing" | "force" | "any input" | "any Retry"]>([
   ["a later job can pass", `${gate}, b: {needs: gate, if: success() || inputs.force}`, "force"],
   [
     "an earlier job can skip",
-    `a: {if: inputs.force}, gate: {needs: a, steps: [{${ask}}]}, b: {needs: gate, if: "!failure()"}`,
+    `a: {if: inputs.force}, gate: {needs: a, steps: [{${ask}}]}, b: {needs: gate, if: "!failure() && !cancelled()"}`,
     "force",
   ],
   ["depends on an output", `a: {}, ${byOutput}`, "any input"],

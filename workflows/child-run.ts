@@ -42,6 +42,8 @@ export interface ChildRunInput {
   readonly values: ContextValues;
   /** Returns the values from which the inputs of an Action or a called Workflow were computed. */
   readonly outerValues?: () => readonly ContextValues[];
+  /** Returns the values that the workflow's author wrote. */
+  readonly literals?: () => readonly string[];
   /** Whether a later step depends on the variables that this step exports. */
   readonly hasDependentStep?: boolean;
   readonly env: Env;
@@ -69,7 +71,7 @@ export function childRun(input: ChildRunInput): ChildRunResult {
   }
   const compiled = compileScript(text, language, `${step.path}.run`, { taken: Object.keys(env), shell });
   if (!compiled.ok) return { ok: false, reason: "ExpressionFailed", message: formatErrors(compiled.errors) };
-  const environment = scriptVariables(compiled.script, values, env);
+  const environment = scriptVariables(compiled.script, values, env, input.literals);
   if (!environment.ok) {
     return { ok: false, reason: "ExpressionFailed", message: `step "${step.name}": ${environment.message}` };
   }

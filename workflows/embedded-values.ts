@@ -19,6 +19,6 @@ export function embeddedValues(variables: readonly EnvVar[], scopes: () => reado
     .map((value, index) => ({ name: `KRT_EMBEDDED_${index + 1}`, value }));
 }
 
-function stringsIn(value: unknown): string[] {
+export function stringsIn(value: unknown): string[] {
   return typeof value === "string" ? [value] : Object.values(value ?? {}).flatMap(stringsIn);
 }

@@ -50,11 +50,16 @@ export type Variables =
 /** The maximum number of variables in a Run. */
 const maxVariables = boundOf(RunSpec.properties.env);
 
-/** Returns a script's environment, with the variables from `env` and the variables for its expressions. */
+/**
+ * Returns a script's environment, with the variables from `env` and the variables for its expressions.
+ *
+ * @param literals returns the values that the workflow's author wrote
+ */
 export function scriptVariables(
   script: Pick<Script, "text" | "variables">,
   values: ContextValues,
   env: Env,
+  literals: () => readonly string[] = () => [],
 ): Variables {
   const variables: EnvVar[] = [];
   let length = 0;
@@ -92,9 +97,10 @@ export function scriptVariables(
     if (!encoded.ok) return { ok: false, message: `${what}: ${encoded.message}` };
     const split = words === undefined ? undefined : splitWords(result.value);
     const parts = typeof split === "object" ? split.words : [result.value];
-    const danger = sites
-      .map((site) => checkValue(site, parts) ?? checkIndirectUse(site, parts.join(" "), script.text))
-      .find((found) => found !== undefined);
+    const indirect = sites.map((site) => checkIndirectUse(site, parts.join(" "), script.text)).find(Boolean);
+    const isLiteral =
+      indirect && (expression.source.includes(`'${result.value}'`) || literals().includes(result.value));
+    const danger = sites.map((site) => checkValue(site, parts)).find(Boolean) ?? (isLiteral ? undefined : indirect);
     if (danger !== undefined) return { ok: false, message: `${what}: ${danger.message}. ${danger.advice}` };
     const error = add(name, encoded.value, what);
     if (error !== undefined) return { ok: false, message: error };

@@ -183,3 +183,25 @@ test.each([
   if (want === undefined) expect(missing).toBeUndefined();
   else expect(missing).toMatch(want);
 });
+
+const cancelled: JobStatus = { phase: "Cancelled", reason: "Stopped" };
+const stopped: JobStatus = { phase: "Skipped", reason: "Stopped" };
+
+test.each<[string, JobStatus, JobStatus, string[]]>([
+  ["reopens a cancelled gate", succeeded, cancelled, ["approve", "deploy"]],
+  ["reopens a skipped gate and its cancelled dependency", cancelled, stopped, ["build", "approve", "deploy"]],
+  ["keeps an approval", succeeded, succeeded, ["deploy"]],
+  ["keeps a rejection", succeeded, failed, ["deploy"]],
+])("a Retry of the job after a gate with approvers %s", (_, build, approve, expected) => {
+  const gated = plan(`jobs:
+    build: ${job("")}
+    approve: ${job("needs: build,", "suspend: {approvers: {users: [ann]}}")}
+    deploy: ${job("needs: approve, if: '!failure() && !cancelled()',")}`);
+  const selector = [{ field: "job", equal: true, value: "deploy" }] as const;
+  const result = retrySet(
+    gated,
+    { build, approve, deploy: stopped },
+    { ...unchanged, selector, restartSuccessful: true },
+  );
+  expect(result.ok && [...result.set.keys()]).toEqual(expected);
+});

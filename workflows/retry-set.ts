@@ -7,7 +7,7 @@ import { jsonEqual } from "#util/json.ts";
 import { matrixUsesInputs, usesInputs, usesStrategy } from "./input-use.ts";
 import { instanceKey, instancesOf } from "./matrix.ts";
 import { matchesNode, type Node, type NodeFieldSelector } from "./node-field-selector.ts";
-import { hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
+import { callOf, gateOf, hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
 import { isCleanupJob, isNoLongerExcluded, isNowExcluded } from "./retry-conditions.ts";
 import { stepKind } from "./steps/kinds.ts";
 import { undoneJobs } from "./undone-jobs.ts";
@@ -64,6 +64,7 @@ export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): R
   if (set.size > 0) {
     for (const [id, job] of plan.jobs) if (joinsEveryRetry(job, jobs, choice.values)) set.set(id, "all");
     addDependentsAndUndone(plan, jobs, choice.values, set);
+    addStoppedApprovals(plan, jobs, choice, set);
   }
   const error = [...wrong].find(([id]) => set.get(id) !== "all");
   if (error !== undefined) return { ok: false, message: error[1] };
@@ -84,6 +85,34 @@ function addDependentsAndUndone(plan: WorkflowPlan, jobs: Jobs, values: RunValue
   for (const id of undone) set.set(id, "all");
   if (undone.length > 0) addDependentsAndUndone(plan, jobs, values, set);
 }
+
+/**
+ * A Retry and a Stop replace a rejection with a cancellation, which a condition such as `!failure()` accepts. The gate must therefore
+ * ask before a later job runs again. Its stopped dependencies also run, because the gate would otherwise be skipped.
+ */
+function addStoppedApprovals(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice, set: Map<string, Rerun>): void {
+  const all = [...plan.jobs.values()];
+  const earlier = new Set(all.filter(({ id }) => set.has(id)).flatMap(({ ancestors }) => ancestors));
+  const gates = all.filter((job) => earlier.has(job.id) && hasApprovers(job) && isUndecided(memberOf(jobs, job.id)));
+  const needed = new Set(gates.flatMap(({ id, ancestors }) => [id, ...ancestors]));
+  const unfinished = { restartSuccessful: false, changed: choice.changed, values: choice.values };
+  const sizeBefore = set.size;
+  for (const job of all.filter(({ id }) => needed.has(id) && !set.has(id) && wasStopped(memberOf(jobs, id)))) {
+    const rerun = chosenOf(plan, job, jobs, unfinished);
+    if (rerun === undefined || (typeof rerun === "object" && "error" in rerun)) continue;
+    set.set(job.id, isNowExcluded(job, jobs, choice.values) ? "all" : rerun);
+  }
+  if (set.size === sizeBefore) return;
+  addDependentsAndUndone(plan, jobs, choice.values, set);
+  addStoppedApprovals(plan, jobs, choice, set);
+}
+
+const hasApprovers = (job: JobPlan): boolean =>
+  callOf(job)?.plan?.jobs.values().some(hasApprovers) ?? stepsOf(job).some((step) => gateOf(step)?.approvers);
+
+const isUndecided = (status: JobStatus | undefined): boolean => status?.phase === "Cancelled" || neverRan(status);
+
+const wasStopped = (status: JobStatus | undefined): boolean => isUndecided(status) && hasWorkLeft(status);
 
 /** Returns the jobs whose gates come before a job that the changed inputs affect, directly or through its dependencies. */
 export function outdatedApprovals(plan: WorkflowPlan, jobs: Jobs, changed: ReadonlySet<string>): string[] {

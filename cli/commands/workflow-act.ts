@@ -9,6 +9,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { listAll } from "#kube/client.ts";
 import { printable } from "#sdk/text.ts";
 import { ActionError, performAction } from "#sdk/workflows/action-request.ts";
+import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import { jobSelector, rerunParameters } from "#sdk/workflows/rerun.ts";
 import { withoutUndefined } from "#util/json.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
@@ -389,7 +390,12 @@ async function actionError(
       ? "Use --no-wait, or ask for permission to get and watch workflowactions."
       : code === "NotFound"
         ? await missingAdvice(name, cluster)
-        : filledIn(adviceAfter(verb, reason, selector), await runToAdvise(name, reason, cluster), error);
+        : filledIn(
+            adviceAfter(verb, reason, selector),
+            await runToAdvise(name, reason, cluster),
+            await gateToAdvise(name, error, cluster),
+            error,
+          );
   return new CliError(`${verb} of ${name}: ${why}${which}`, {
     exitCode: exitCodeOf[code],
     cause: error,
@@ -434,10 +440,22 @@ async function missingAdvice(name: string, cluster: ClusterContext): Promise<str
     : nameAdvice(workflowRuns, name, cluster);
 }
 
+/** Returns a selector for the current request of the error's gate, so that the advised command cannot approve a later request. */
+async function gateToAdvise(name: string, error: ActionError, { client, namespace }: ClusterContext): Promise<string> {
+  const gate = causeIn(error, "Gate");
+  if (gate === undefined) return "name=JOB/STEP";
+  const [job = "", step = ""] = gate.split("/");
+  const run = await client
+    .of(workflowRuns)
+    .get({ name, namespace })
+    .catch(() => undefined);
+  return gateSelector(job, run?.status?.jobs?.[job]?.steps?.find((each) => each.name === step) ?? { name: step });
+}
+
 /** Fills in the placeholders of the advice from the error, so that the user can paste the command. */
-function filledIn(advice: string | undefined, run: string, error: ActionError): string | undefined {
+function filledIn(advice: string | undefined, run: string, gate: string, error: ActionError): string | undefined {
   return advice
     ?.replace("NAME", run)
-    .replace("JOB/STEP", causeIn(error, "Gate") ?? "JOB/STEP")
+    .replace("name=JOB/STEP", gate)
     .replace("OUTPUT", causeIn(error, "GateOutput") ?? "OUTPUT");
 }

@@ -156,3 +156,16 @@ test("values written as blocks are read back", () => {
     }),
   );
 });
+
+test.each([[["a\nask=false"]], [["a\nprose\nask=false"]], [["a\nask=false\nprose"]], [["a\n", "ask=false"]]])(
+  "only the outputs before the injected values %j are kept",
+  (values) => {
+    const parsed = parseOutputs(Buffer.from(`ask=true\ntitle=${values.join("")}\n`), undefined, values);
+    expect(parsed.ok).toBe(false);
+    expect(parsed.outputs).toEqual({ ask: "true" });
+  },
+);
+
+test("a script can write its own entry after a value that ends in a line break", () => {
+  expect(parseOutputs(Buffer.from("title=a\nask=true\n"), undefined, ["a\n", "ask"]).ok).toBe(true);
+});

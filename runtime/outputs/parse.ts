@@ -28,6 +28,8 @@ export type ParsedOutputs =
       readonly reason: "OutputsInvalid" | "OutputsTooLarge";
       /** Names the line, the limit where there is one, and what to do. */
       readonly message: string;
+      /** The valid entries before a value whose line break damaged the file. */
+      readonly outputs?: Readonly<Record<string, string>>;
     };
 
 type Limits = Readonly<Record<"keys" | "valueBytes", number>>;
@@ -50,19 +52,20 @@ export function parseOutputs(
   const lines = decodeLines(file);
   if (!Array.isArray(lines)) return lines;
 
-  const entries: ScannedEntry[] = [];
-  for (const entry of scanEntries(lines, (text) => shortened(mask(text)), outputLimits)) {
-    if (entry.refusal !== undefined) return entry.refusal;
-    entries.push(entry);
-  }
+  const entries = [...scanEntries(lines, (text) => shortened(mask(text)), outputLimits)];
+  const refusal = entries.find((entry) => entry.refusal)?.refusal;
   const injectedAt = findInjection(lines, entries, values);
-  if (injectedAt !== undefined)
-    return invalid(
-      injectedAt + 1,
-      `a line break in a value would add an entry to $KRUNTIME_OUTPUTS. ${injectionAdvice}`,
-    );
-  return { ok: true, outputs: Object.fromEntries(entries.map(({ key, value }) => [key, value])) };
+  if (injectedAt === undefined) return refusal ?? { ok: true, outputs: outputsOf(entries) };
+  const problem = `a line break in a value would add an entry to $KRUNTIME_OUTPUTS. ${injectionAdvice}`;
+  const earlier = entries.filter((entry) => entry.last < injectedAt && !entry.refusal);
+  return {
+    ...(refusal ?? invalid(injectedAt + 1, problem)),
+    ...(earlier.length > 0 && { outputs: outputsOf(earlier) }),
+  };
 }
+
+const outputsOf = (entries: readonly ScannedEntry[]): Record<string, string> =>
+  Object.fromEntries(entries.map(({ key, value }) => [key, value]));
 
 export interface ScannedEntry extends EntryLines {
   readonly key: string;

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
-import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { actions, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtHere, withInput } from "./support/krt-in-process.ts";
@@ -109,6 +109,29 @@ test.concurrent.each<[string, StepSpec, string?]>([
     { reason: "OutputsInvalid", message: expect.stringContaining("would add an entry") },
     { outputs: { seen: "1," } },
   ]);
+});
+
+test.concurrent("a line break that arrives through an Action or a called Workflow adds no entry", async () => {
+  const metadata = { name: "titled", namespace };
+  const inputs = { title: {} };
+  const steps = [{ name: "write", run: 'echo "TITLE=${{ inputs.title }}" >> $KRUNTIME_ENV' }];
+  await cluster.create(actions, { metadata, spec: { inputs, steps } });
+  await cluster.create(workflows, { metadata, spec: { inputs, jobs: { a: job([...steps, cleanup]) } } });
+  const call = { uses: "titled", with: { title: "Fix\nADDED=1" } };
+  const parent = await ended("passed", { a: job([call, cleanup]), call });
+  const child = await cluster.workflowFinished(parent?.jobs?.call?.workflowRunName ?? "");
+  for (const status of [parent, child.status]) {
+    expect(status?.jobs?.a?.steps).toMatchObject([{ phase: "Failed" }, { outputs: { seen: "," } }]);
+    expect(JSON.stringify(status?.jobs?.a)).toContain("would add an entry");
+  }
+});
+
+test.concurrent("a Retry continues from the step that wrote a malformed entry", async () => {
+  const write = "[ -e tried ] || echo horse >> $KRUNTIME_ENV; touch tried";
+  const steps = [{ run: "echo KEPT=1 >> $KRUNTIME_ENV" }, { run: write }, { run: cleanup.run }];
+  expect((await ended("repaired", { a: job(steps) }))?.jobs?.a?.steps?.[1]?.reason).toBe("OutputsInvalid");
+  expect(await krt("workflow", "retry", "repaired", "--from-failed-step")).toMatchObject({ code: 0 });
+  expect((await cluster.workflowFinished("repaired")).status?.jobs?.a?.steps?.[2]?.outputs).toEqual({ seen: "1," });
 });
 
 test.concurrent("a missing working directory fails the job", async () => {

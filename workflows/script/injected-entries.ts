@@ -18,6 +18,9 @@ export const injectionAdvice = "Remove the line breaks, or write the value as NA
 /** Whether a script can turn the value into several lines just by printing it. */
 export const canSpanLines = (value: string): boolean => /[\n\\]/.test(value);
 
+export const endsInLineBreak = (value: string): boolean =>
+  canSpanLines(value) && printedForms(value).some((form) => withoutReturns(form).endsWith("\n"));
+
 /** Returns the entries of a file that has one entry in each line. */
 export const singleLineEntries = (lines: readonly string[]): EntryLines[] =>
   lines.flatMap((line, index) => (line.trim() === "" ? [] : [{ first: index, last: index }]));
@@ -34,8 +37,16 @@ export function findInjection(
   if (entries.length === 0) return undefined;
   const lines = fileLines.map(withoutReturns);
   const candidates = [...new Set(values.filter(canSpanLines).flatMap(printedForms))]
-    .map((value) => withoutReturns(value).trimEnd().split("\n"))
+    .map(withoutReturns)
+    .flatMap((value) => (value.endsWith("\n") ? [value.trimEnd(), value] : [value.trimEnd()]))
+    .map((value) => value.split("\n"))
     .filter((parts) => parts.length > 1);
+  if (candidates.length === 0) return undefined;
+  // After a value that ends in a line break, an adjacent value begins a line.
+  const adjacent = values
+    .flatMap(printedForms)
+    .map((value) => withoutReturns(value).split("\n").find(Boolean) ?? "")
+    .filter((line) => /=|<<|^\//.test(line));
   let comparisons = 0;
   for (const [index, entry] of entries.entries()) {
     const previous = entries[index - 1] ?? { first: 0, last: 0 };
@@ -46,7 +57,10 @@ export function findInjection(
         const isInBlock = start > previous.first && start <= previous.last;
         const isList = !isInBlock && lines[start] === parts[0];
         if (isList || !lines[start]?.endsWith(parts[0] ?? "")) continue;
-        if (!beginAlike(lines[entry.first] ?? "", parts[distance] ?? "")) continue;
+        const hasEnded = distance === parts.length - 1 && parts[distance] === "";
+        const continuations = hasEnded ? adjacent : [parts[distance] ?? ""];
+        if (hasEnded) comparisons += adjacent.length;
+        if (!continuations.some((part) => beginAlike(lines[entry.first] ?? "", part))) continue;
         comparisons += distance;
         if (parts.slice(1, distance).every((part, offset) => part === lines[start + 1 + offset])) return start;
       }
@@ -63,7 +77,12 @@ const withoutReturns = (text: string): string => text.replaceAll("\r", "");
 
 /** Returns the ways in which a script prints a value that it does not mean to change. */
 export function printedForms(value: string): string[] {
-  return [value, ...value.split(wordTerminator)].flatMap((text) => [text, text.trimStart(), expandEscapes(text)]);
+  const forms = [...new Set([value, ...value.split(wordTerminator)])].flatMap((text) => {
+    // The shell splits an unquoted variable into words, which `echo` joins with single spaces.
+    const unquoted = text.replace(/[ \t\n]+/g, " ").replace(/^ | $/g, "");
+    return [text, text.trimStart(), ...expandedForms(text), ...expandedForms(unquoted)];
+  });
+  return [...new Set(forms)];
 }
 
 const escapes: Readonly<Record<string, string>> = {
@@ -78,13 +97,31 @@ const escapes: Readonly<Record<string, string>> = {
   "\\": "\\",
 };
 
-/** The `echo` of dash, which is `sh` on Debian, always expands backslash escapes. `\c` ends its output. */
-function expandEscapes(text: string): string {
-  if (!text.includes("\\")) return text;
-  const bytes = Buffer.from(text)
-    .toString("latin1")
-    .replace(/\\(0[0-7]{0,3}|[1-7][0-7]{0,2}|[abefnrtv\\]|c.*)/gs, (_, code: string) =>
-      /^\d/.test(code) ? String.fromCharCode(Number.parseInt(code, 8) % 256) : (escapes[code] ?? ""),
-    );
-  return Buffer.from(bytes, "latin1").toString();
+const escapeSyntaxes: readonly RegExp[] = [
+  // The `echo` of dash, which is `sh` on Debian, always expands escapes. `\c` ends its output.
+  /\\(0[0-7]{0,3}|[1-7][0-7]{0,2}|[abefnrtv\\]|c.*)/gs,
+  // `echo -e` in bash.
+  /\\(0[0-7]{0,3}|x\p{AHex}{1,2}|u\p{AHex}{1,4}|U\p{AHex}{1,8}|[abeEfnrtv\\]|c.*)/gsu,
+  // `printf %b` in bash.
+  /\\(0?[0-7]{1,3}|x\p{AHex}{1,2}|u\p{AHex}{1,4}|U\p{AHex}{1,8}|[abeEfnrtv\\]|c.*)/gsu,
+  // The format of `printf` in bash.
+  /\\([0-7]{1,3}|x\p{AHex}{1,2}|u\p{AHex}{1,4}|U\p{AHex}{1,8}|[abeEfnrtv\\"'?])/gu,
+];
+
+function expandedForms(text: string): string[] {
+  if (!text.includes("\\")) return [];
+  const bytes = Buffer.from(text).toString("latin1");
+  return escapeSyntaxes
+    .map((syntax) => bytes.replace(syntax, (_, code: string) => escapedBytes(code)))
+    .map((expanded) => Buffer.from(expanded, "latin1").toString());
+}
+
+/** Returns one character for each byte that an escape produces. */
+function escapedBytes(code: string): string {
+  if (code.startsWith("c")) return "";
+  if (/^\d/.test(code)) return String.fromCharCode(Number.parseInt(code, 8) % 256);
+  if (code.length === 1) return escapes[code.toLowerCase()] ?? code;
+  const number = Number.parseInt(code.slice(1), 16);
+  if (code.startsWith("x")) return String.fromCharCode(number);
+  return Buffer.from(String.fromCodePoint(Math.min(number, 0x10ffff))).toString("latin1");
 }

@@ -9,7 +9,10 @@ const words = "${{ words(steps.a.outputs.v) }}";
 function problemOf(script: string, v: string): string | undefined {
   const compiled = compileScript(templateOf(script), "bash", "run");
   if (!compiled.ok) throw new Error(compiled.errors[0]?.message);
-  const result = scriptVariables(compiled.script, { steps: { a: { outputs: { v } } } }, {});
+  const result = scriptVariables(compiled.script, { steps: { a: { outputs: { v } } } }, {}, () => [
+    "../tools",
+    "a[$(date)]",
+  ]);
   return result.ok ? undefined : result.message;
 }
 
@@ -26,6 +29,7 @@ test.each([
   ["node @", "--eval=process.exit()", "node --eval would run the value as code"],
   [`export A=${words}`, "a BASH_ENV=x", "export treats the value as a variable name"],
   ["count=@; [[ $count -gt 1 ]]", "a[$(touch x)]", "if the script used the variable in arithmetic"],
+  ["./bin/$dir@/run", "..", "would select a program in another directory"],
   ["./scripts/@.sh", "../../tmp/x", "would select a program in another directory"],
 ])("%s is not started with the value %j", (script, value, message) => {
   expect(problemOf(script, value)).toContain(message);
@@ -44,6 +48,9 @@ test.each([
   ["timeout 5 cat <<EOF\n@\nEOF", "-v"],
   ['title=@; echo "$title"', "a[$(touch x)] .."],
   ["./scripts/@.sh", "build"],
+  ["./bin/diff-@", "v1..v2"],
+  ["./@/build.sh", "../tools"],
+  ["text=@; echo $((1 + 1))", "a[$(date)]"],
 ])("%s is started with the value %j", (script, value) => {
   expect(problemOf(script, value)).toBeUndefined();
 });

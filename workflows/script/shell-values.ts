@@ -58,8 +58,20 @@ export function checkIndirectUse({ kind, command, before }: Site, value: string,
     const message = "it contains a command that bash would run if the script used the variable in arithmetic";
     return arithmetic.test(script) && substitutesInIndex(value) ? { message, advice } : undefined;
   }
-  const leavesDirectory = command.atStart && !command.isRedirected && value.includes("..");
+  const leavesDirectory = command.atStart && !command.isRedirected && addsParentSegment(before, value);
   return leavesDirectory ? { message: "it would select a program in another directory", advice } : undefined;
+}
+
+function addsParentSegment(before: string, value: string): boolean {
+  // An earlier value or variable might end in a slash.
+  const prefix = before.includes(filled) || before.includes("$") ? "" : (before.split("/").at(-1) ?? "");
+  return (
+    value.includes("..") &&
+    `${prefix}${value}`
+      .replace(/["'\\]/g, "")
+      .split("/")
+      .includes("..")
+  );
 }
 
 const substitutesInIndex = (value: string): boolean =>

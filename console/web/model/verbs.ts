@@ -2,6 +2,7 @@ import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import { jobSelector, rerunParameters } from "#sdk/workflows/rerun.ts";
 import type { JobNode } from "./job-tree.ts";
 
@@ -11,6 +12,8 @@ export interface Verb {
   readonly label: string;
   readonly action: WorkflowActionVerb;
   readonly parameters?: Pick<WorkflowActionSpec, "resume" | "stop" | "retry" | "skip">;
+  /** Identifies the requests for approval that the action would answer. */
+  readonly requests?: string;
   /** The outputs that the user supplies for a skipped job. */
   readonly outputs?: { readonly names: readonly string[]; readonly omitsEmpty: boolean };
   /** Whether the user can choose to keep the finished steps of the failed jobs. */
@@ -68,6 +71,14 @@ export const parentOf = ({ metadata }: KubeObject): string | undefined =>
 const canRetry = (run: WorkflowRun) =>
   hasEnded(run.status?.phase) && run.status?.jobs !== undefined && parentOf(run) === undefined;
 
+/** Only a Resume without a selector ends a suspension, so the page must notice when the requests change. */
+function waitingRequests({ metadata, status }: WorkflowRun): string {
+  const gates = Object.entries(status?.jobs ?? {}).flatMap(([id, { steps = [] }]) =>
+    steps.filter(({ phase }) => phase === "Suspended").map((step) => gateSelector(id, step)),
+  );
+  return [metadata.uid, status?.attempt ?? 1, ...gates.sort()].join(" ");
+}
+
 /** Returns the actions that currently apply to a run, most likely first. */
 export function verbsFor(run: WorkflowRun): readonly Verb[] {
   const { phase = "Pending", suspended = false } = run.status ?? {};
@@ -79,7 +90,7 @@ export function verbsFor(run: WorkflowRun): readonly Verb[] {
   if (hasEnded(phase)) return [];
   if (phase === "Stopping") return [terminate];
   // A run that only waits at a gate is resumed with the gate's form.
-  return [suspended ? resume : suspend, stop, terminate];
+  return [suspended ? { ...resume, requests: waitingRequests(run) } : suspend, stop, terminate];
 }
 
 /** Returns the action that runs one job again. A job of a called Workflow can only run again with the job that called it. */

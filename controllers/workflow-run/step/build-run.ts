@@ -1,6 +1,7 @@
 import { resolveArtifacts } from "#workflows/artifacts.ts";
 import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/child-run.ts";
 import type { ContextValues } from "#workflows/expressions/evaluate.ts";
+import { literalValues } from "#workflows/literal-values.ts";
 import { chainOf, type StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { jobValuesOf } from "../job/context.ts";
@@ -77,6 +78,7 @@ export function buildRun(context: StepContext): ChildRunResult {
     language: found && (containerOf(context) ? "sh" : runtimeLanguage(found.spec)),
     values: values.values,
     outerValues: () => callerValues(context),
+    literals: () => literalValues(context.plan, job, parent ? [parent, step] : [step]),
     hasDependentStep: hasDependentStep(context),
     env: { ...inherited.env, ...env.env },
     ownAbove: parent?.env.keys(),

@@ -24,9 +24,13 @@ async function readResults(deps: AgentDeps, { run, layout, log, sharing }: Attem
   if (hasNoResults(deps.files, layout)) return { type: "COLLECTED", outputs: {}, artifacts: 0 };
   try {
     const parsed = parseOutputs(await readOutputsFile(deps.files, layout, outputReadBytes), mask, sharing?.values);
-    if (!parsed.ok) return { type: "FAILED", reason: parsed.reason, message: parsed.message };
-    const outputs = run.spec.mode?.task?.shared?.maskOutputs ? maskOutputs(parsed.outputs, allSecrets) : parsed.outputs;
+    const written = parsed.outputs ?? {};
+    const outputs = run.spec.mode?.task?.shared?.maskOutputs ? maskOutputs(written, allSecrets) : written;
     const leak = revealedBy(outputs, allSecrets);
+    if (!parsed.ok) {
+      const kept = parsed.outputs !== undefined && leak === undefined && { outputs: { ...outputs } };
+      return { type: "FAILED", reason: parsed.reason, message: parsed.message, ...kept };
+    }
     if (leak !== undefined) return { type: "FAILED", reason: "OutputsInvalid", message: leak };
     const artifacts = await countArtifacts(deps, layout);
     return { type: "COLLECTED", outputs: { ...outputs }, artifacts };

@@ -19,6 +19,10 @@ test.each([
   ["a truncated value", "T=a\nX=1\n", "a\nX=1234\nmore"],
   ["a trimmed value", "T=a\nX=1\n", " a\r\nX=1\r\n"],
   ["escapes that sh expands", "T=a\tb\nX=1\n", "a\\tb\\012X=1"],
+  ["an unquoted variable in sh", "T=a b\nX=1 2\n", "a   b\\nX=1 \t2"],
+  ["a hexadecimal escape", "T=a\nX=1\n", "a\\x0aX=1"],
+  ["a Unicode escape", "T=a\\1\nX=1\n", "a\\1\\u000aX=1"],
+  ["an escape in a printf format", "T=a?\nX=1\n", "a\\?\\U0000000aX=1"],
   ["a word of words()", "T=a\nX=1\n", "text\x1fa\nX=1\x1f"],
 ])("%s is an injection", (_, written, value) => {
   expect(check(written, value)).toMatchObject({ isInjection: true, keys: "OLD" });

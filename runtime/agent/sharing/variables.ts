@@ -3,7 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
-import { canSpanLines } from "#workflows/script/injected-entries.ts";
+import { canSpanLines, endsInLineBreak } from "#workflows/script/injected-entries.ts";
 import { type CheckedFile, checkEntries, type SharedFile } from "./entries.ts";
 import { readShared, readSharedFiles, recordWriter, replaceShared } from "./shared-files.ts";
 
@@ -42,7 +42,9 @@ export async function sharedVariables(
   );
   // The record can be saved with the workspace, so it omits the values of Secrets.
   const literals = (spec.env ?? []).flatMap(({ value }) => value ?? []);
-  const values = [...literals, ...Object.values(handed)].filter(canSpanLines);
+  const received = [...literals, ...Object.values(handed)];
+  // A single line matters only if it can follow another value's line break.
+  const values = received.some(endsInLineBreak) ? received : received.filter(canSpanLines);
   if (values.length > 0 || found.values.length > 0)
     await recordWriter(files, workspace, { env: written, path: directories, values });
   const both = {

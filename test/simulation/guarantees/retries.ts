@@ -83,7 +83,11 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
         status.reason === "SkippedByUser" &&
         skipped.length > 0 &&
         !dependenciesOf(jobs, id).some((need) => skipped.includes(need));
+      const wasStopped = status.phase === "Cancelled" || (status.phase === "Skipped" && status.reason === "Stopped");
+      const isUnanswered = wasStopped && job.key === id && spec.steps?.some(({ suspend }) => suspend?.approvers);
+      const isBypassed = isUnanswered && skipped.length === 0 && precedes(id, runsAgain);
       const isValid =
+        !isBypassed &&
         (!isStale || staysSkipped) &&
         !(status.phase === "Succeeded" && cleanup.isNeededAgain) &&
         !readsChangedStrategy(job, kept, old, flow) &&

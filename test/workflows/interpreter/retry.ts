@@ -66,7 +66,11 @@ export function applyRetry(
     return [...causes, ...dependentsOf(causes)].some((affected) => dependenciesOf(workflow, affected).includes(id));
   });
 
+  /** The stopped jobs that run again so that a gate with approvers asks. */
+  const forApproval: string[] = [];
+  const isUndecided = (id: string) => resultOf(id).phase === "Cancelled" || neverRan(resultOf(id));
   const isSelected = (id: string, result: JobResult, index?: number) => {
+    if (forApproval.includes(id)) return conclusionOf(result) !== "success";
     const { nodeFieldSelector = "type=Job", restartSuccessful = false } = retry;
     if (!["type=Job", `job=${id}`, `name=${id}`, `name=${id}.${index}`].includes(nodeFieldSelector)) return false;
     return restartSuccessful || conclusionOf(result) !== "success";
@@ -88,6 +92,13 @@ export function applyRetry(
   for (const _round of ids) {
     const causes = [...requested, ...gated, ...forCleanup];
     forCleanup.push(...undoneAndNeeded(current, [...causes, ...dependentsOf(causes)], applied));
+    const again = [...causes, ...dependentsOf(causes)];
+    const stopped = [...new Set(again.flatMap((id) => dependenciesOf(workflow, id)))]
+      .filter((id) => hasApprovers(program, specOf(id)) && isUndecided(id))
+      .flatMap((id) => [id, ...dependenciesOf(workflow, id)])
+      .filter((id) => !again.includes(id) && isUndecided(id) && isUnfinished(resultOf(id)));
+    forApproval.push(...stopped);
+    requested.push(...stopped);
   }
   const dependents = dependentsOf([...requested, ...gated, ...forCleanup]);
   const keepsInstances = (id: string) =>
@@ -203,6 +214,11 @@ export function lacksKeptArtifact(old: StoredRun, { workflow, jobs: kept }: Stor
 export function hasGate(program: Program, { uses = "", steps = [] }: JobSpec): boolean {
   const called = Object.values(program.workflows[uses]?.jobs ?? {});
   return steps.some((step) => step.suspend) || called.some((job) => hasGate(program, job));
+}
+
+function hasApprovers(program: Program, { uses = "", steps = [] }: JobSpec): boolean {
+  const called = Object.values(program.workflows[uses]?.jobs ?? {});
+  return steps.some((step) => step.suspend?.approvers) || called.some((job) => hasApprovers(program, job));
 }
 
 function usesChangedStrategy(run: StoredRun, id: string, index: number): boolean {
