@@ -16,7 +16,7 @@ const page = readFileSync(new URL("../docs/reference/expressions.md", import.met
 const pieces = (form: RegExp) => [...page.matchAll(form)].map(([, code = ""]) => code);
 
 const scripts: [language: Language, code: string][] = [
-  ...pieces(/```bash\n([\s\S]*?)```/g).map((code): [Language, string] => ["bash", code]),
+  ...pieces(/```bash\n([\s\S]*?)```/g).map((code): [Language, string] => ["bash", "bash", code]),
   ...pieces(/`(print\(.*?\))`/g).map((code): [Language, string] => ["python", code]),
   ...pieces(/`` (console\.log\(.*?\)) ``/g).map((code): [Language, string] => ["node", code]),
 ];

@@ -1,6 +1,6 @@
 import type { EnvVar } from "#api/kinds/run.ts";
+import { canSpanLines } from "#util/injected-entries.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
-import { canSpanLines } from "./script/injected-entries.ts";
 
 /** Matches a line that a script could append to `$KRUNTIME_ENV`, `$KRUNTIME_OUTPUTS` or `$KRUNTIME_PATH` as it is. */
 const entryStart = /^(?:[^\s=<]+(?:=|<<)|\/)/m;

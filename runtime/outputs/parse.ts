@@ -8,7 +8,7 @@
  * - Blank lines are skipped. There are no comments or escapes. If a key appears several times, the last value wins.
  * - The file is UTF-8. A leading byte order mark is skipped.
  */
-import { type EntryLines, findInjection, injectionAdvice } from "#workflows/script/injected-entries.ts";
+import { type EntryLines, findInjection, injectionAdvice } from "#util/injected-entries.ts";
 
 export const outputLimits = {
   keys: 64,

@@ -1,6 +1,6 @@
 import { FunctionCall } from "@actions/expressions/ast";
+import { wordTerminator } from "#util/word-terminator.ts";
 import type { Expression } from "../expressions/compile.ts";
-import { wordTerminator } from "./word-terminator.ts";
 
 /**
  * Matches `${{ words(VALUE) }}`. When it is unquoted in a shell script, the value is split into words as a shell would,

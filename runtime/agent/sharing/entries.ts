@@ -2,12 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { isReservedVariable } from "#api/environment.ts";
 import { scanEntries } from "#runtime/outputs/parse.ts";
-import {
-  type EntryLines,
-  findInjection,
-  injectionAdvice,
-  singleLineEntries,
-} from "#workflows/script/injected-entries.ts";
+import { type EntryLines, findInjection, injectionAdvice, singleLineEntries } from "#util/injected-entries.ts";
 
 /** These stay within the Linux limits for one variable and for all variables (execve(2)). */
 export const sharedLimits = { keys: 1024, valueBytes: 120 * 1024, totalBytes: 1024 * 1024 } as const;
@@ -46,6 +41,8 @@ interface Entry extends EntryLines {
 export const variableOf = (file: SharedFile): string =>
   `$KRUNTIME_${file.toUpperCase()} ($GITHUB_${file.toUpperCase()})`;
 
+const strayAdvice = "write a value with line breaks as NAME<<DELIMITER with a random delimiter";
+
 /** @param content at most one byte more than the limit */
 export function checkEntries(file: SharedFile, content: Uint8Array, writer?: Writer): CheckedFile {
   const lines = new TextDecoder().decode(content).split("\n");
@@ -56,7 +53,7 @@ export function checkEntries(file: SharedFile, content: Uint8Array, writer?: Wri
   let error = isTooLarge ? `the file exceeds ${sharedLimits.totalBytes} bytes` : undefined;
   for (const entry of file === "env" ? variablesIn(lines) : directoriesIn(lines)) {
     const entryError = entry.error ?? encodingError(entry, undecodable);
-    error ??= entryError;
+    error ??= entry.isStray ? `${entryError}; ${strayAdvice}` : entryError;
     if (!entry.isStray) all.push({ ...entry, error: entryError });
   }
 

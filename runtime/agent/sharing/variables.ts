@@ -3,7 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
-import { canSpanLines, endsInLineBreak } from "#workflows/script/injected-entries.ts";
+import { canSpanLines, endsInLineBreak } from "#util/injected-entries.ts";
 import { type CheckedFile, checkEntries, type SharedFile } from "./entries.ts";
 import { readShared, readSharedFiles, recordWriter, replaceShared } from "./shared-files.ts";
 

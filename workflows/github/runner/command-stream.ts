@@ -1,5 +1,5 @@
 /** Finds the workflow commands in a program's output, and passes everything else on byte for byte. */
-import { printedForms } from "../../script/injected-entries.ts";
+import { printedForms } from "#util/injected-entries.ts";
 import { type Command, formatCommand, parseCommand, plainLines } from "./commands.ts";
 
 /** A longer line is not a command. GitHub limits the outputs of a job to the same size. */

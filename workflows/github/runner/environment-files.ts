@@ -1,5 +1,5 @@
 /** The format of `$GITHUB_ENV`, `$GITHUB_OUTPUT`, `$GITHUB_PATH` and `$GITHUB_STATE`. */
-import { type EntryLines, findInjection, injectionAdvice, singleLineEntries } from "../../script/injected-entries.ts";
+import { type EntryLines, findInjection, injectionAdvice, singleLineEntries } from "#util/injected-entries.ts";
 import { StepError } from "./step-error.ts";
 
 /** The size limit of each file. */
