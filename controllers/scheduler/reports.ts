@@ -123,6 +123,7 @@ export class Reports {
       hopeless,
       interactive: run.interactive,
       isFirst: run.standing === "first",
+      requestsMemory: (run.requests.memory ?? 0) > 0,
       since,
       reasonSince: cls.reasonSince,
     };

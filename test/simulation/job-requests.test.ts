@@ -86,7 +86,11 @@ test("a job with an impossible request times out", async () => {
   using calm = await calmWorld({ template }, 10);
   await submit(calm.world, { steps, timeout: "5s", resources: { requests: { gpu: 1 } } });
   await calm.elapse(15_000);
-  expect(statusOf(calm.world)?.jobs?.a).toMatchObject({ phase: "Failed", reason: "Timeout" });
+  expect(statusOf(calm.world)?.jobs?.a).toMatchObject({
+    phase: "Failed",
+    reason: "Timeout",
+    message: expect.stringContaining("can never fit"),
+  });
 });
 
 test.each<JobSpec>([{ steps }, { batch }])("a computed request that is invalid fails the job: %j", async (job) => {

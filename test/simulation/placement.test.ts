@@ -82,6 +82,13 @@ test.each([1, 2, 3])("jobs of mixed sizes start promptly, and never wait between
   }
 });
 
+test("a job that waits beside a free slot reports the lack of memory", async () => {
+  using calm = await cluster(pool(1, 2));
+  await calm.start("first", { a: needing("3Gi", job(60)) });
+  await calm.start("second", { b: needing("3Gi", job(60)) });
+  expect(calm.status("second")?.jobs?.b?.message).toContain("1 without enough unrequested memory");
+});
+
 test("a small job is not held back by the many large jobs of its run", async () => {
   using calm = await cluster(pool(1, 2));
   await calm.start("ci", { large: times(70, needing("3Gi", job(60))), small: job(1) });

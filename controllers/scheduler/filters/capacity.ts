@@ -6,6 +6,7 @@ const tooSmall: Verdict = { reason, message: "too small", lasting: true };
 const isolated: Verdict = { reason, message: "used exclusively by another Run" };
 const notEmpty: Verdict = { reason, message: "already in use (isolation: Pod requires an empty Pod)" };
 const full: Verdict = { reason, message: "full" };
+const lacksMemory: Verdict = { reason, message: "without enough unrequested memory" };
 const held: Verdict = { reason, message: "reserved for a Run that has waited longer" };
 
 /**
@@ -18,7 +19,9 @@ export const capacity: Filter = {
     if (!couldFit(pod, run.requests)) return tooSmall;
     if (!fits(pod, run)) {
       if (pod.exclusive > 0) return isolated;
-      return run.exclusive && pod.runs.size > 0 ? notEmpty : full;
+      if (run.exclusive && pod.runs.size > 0) return notEmpty;
+      const lacksOnlyMemory = run.requests.memory && fits(pod, { ...run, requests: { ...run.requests, memory: 0 } });
+      return lacksOnlyMemory ? lacksMemory : full;
     }
     return canUse(pod, run) ? undefined : held;
   },

@@ -10,6 +10,8 @@ export interface WaitState {
   readonly interactive?: boolean;
   /** The Run chooses the Pod of its workspace. Its owner times the wait by the reason, so an outdated reason must not stay. */
   readonly isFirst?: boolean;
+  /** The Run requests memory, so it can wait beside free slots, which needs an explanation. */
+  readonly requestsMemory?: boolean;
   /** When the Run started waiting. */
   readonly since: number;
   /** When the current reason first applied. */
@@ -35,9 +37,9 @@ export type Report =
  * different kinds catch up with each other. This avoids a needless write for a Run that arrives just before its Runtime. A
  * starting Pod takes seconds, and a full pool is normal for up to half a minute, unless the Run is interactive.
  */
-function delayOf({ reason, hopeless, interactive, isFirst }: WaitState, written: Written): number {
+function delayOf({ reason, hopeless, interactive, isFirst, requestsMemory }: WaitState, written: Written): number {
   if (reason === "NoReadyPods") return 5000;
-  const isUrgent = hopeless || interactive || (isFirst && written.reason !== undefined);
+  const isUrgent = hopeless || interactive || (isFirst && (requestsMemory || written.reason !== undefined));
   return reason === "InsufficientCapacity" && !isUrgent ? 30_000 : 200;
 }
 

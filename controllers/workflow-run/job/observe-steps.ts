@@ -37,6 +37,9 @@ import {
   workspaceOf,
 } from "./workspace.ts";
 
+/** A longer timeout does not help a job that waits for one of these reasons, so its failure names the cause. */
+const reasonsWithoutPod: readonly (string | undefined)[] = ["RuntimeNotFound", "NoReadyPods", "InsufficientCapacity"];
+
 /** The observers of a job with steps. */
 export const jobObservers: Observers<typeof jobMachine, JobContext> = {
   ...needsObservers,
@@ -65,7 +68,9 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
   TIME_OUT(context, job) {
     const { now, hasPassed } = context;
     if (!hasPassed(deadlineOf(job, jobTimeoutMs(context)))) return undefined;
-    return { message: `the job took longer than ${formatDuration(jobTimeoutMs(context) ?? 0)}`, now };
+    const wait = reasonsWithoutPod.includes(job.reason) ? `, and was still waiting: ${job.message}` : "";
+    const message = `the job took longer than ${formatDuration(jobTimeoutMs(context) ?? 0)}${wait}`;
+    return { message: budgetOf(context).clip(message), now };
   },
   WORKSPACE_LOST(context, job) {
     const message = hasFiles(context, job) ? whyFilesLost(context, job) : undefined;

@@ -38,6 +38,7 @@ function isSuitable(world: World, { metadata, status }: Pod, run: Run): boolean 
     set?.metadata.ownerReferences?.[0]?.uid === runtime.metadata.uid &&
     metadata.labels?.[labels.isolation] === undefined &&
     metadata.annotations?.[annotations.draining] === undefined &&
+    metadata.annotations?.[annotations.diskPressure] === undefined &&
     metadata.deletionTimestamp === undefined &&
     conditionOf(status?.conditions, "Ready")?.status === "True"
   );
