@@ -154,12 +154,18 @@ test("the guide's manifests are accepted, and its Roles are enough to act and re
   const admin = adminClient();
   await using namespace = await testNamespace("guide");
   const pages = ["concepts/workflow-actions.md", "reference/workflow-rules.md"];
-  const objects = (await Promise.all(pages.map((page) => objectsOfGuide(page)))).flat();
+  const blocks = (await Promise.all(pages.map((page) => objectsOfGuide(page)))).flat();
+  const objects = blocks.map((block) =>
+    "jobs" in block
+      ? { apiVersion: "kruntimes.io/v1alpha1", kind: "Workflow", metadata: { name: "w" }, spec: block }
+      : block,
+  );
   expect(objects.map(({ kind = "a part" }) => kind).sort()).toEqual([
     "Role",
     "Role",
     "ValidatingAdmissionPolicy",
     "ValidatingAdmissionPolicyBinding",
+    "Workflow",
     "WorkflowAction",
     "a part",
     "a part",

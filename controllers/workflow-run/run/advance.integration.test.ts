@@ -242,8 +242,8 @@ test("a job's steps share one workspace, each job has its own, and neither has a
   world.succeeds("build/package", { artifactRefs: [artifact("dist.tgz")] });
   expect(world.child("deploy/verify").spec.workspace?.name).not.toBe(first);
   expect([...world.workspaces.values()].map((found) => found.kind === "owned" && found.object.spec)).toEqual([
-    { runtime: "bash", mode: "RuntimePodLocal", cleanupPolicy: "DeleteAfterTTL" },
-    { runtime: "bash", mode: "RuntimePodLocal", cleanupPolicy: "DeleteAfterTTL" },
+    { runtime: "bash", mode: "RuntimePodLocal", bindingMode: "WaitForFirstRun", cleanupPolicy: "DeleteAfterTTL" },
+    { runtime: "bash", mode: "RuntimePodLocal", bindingMode: "WaitForFirstRun", cleanupPolicy: "DeleteAfterTTL" },
   ]);
 });
 
