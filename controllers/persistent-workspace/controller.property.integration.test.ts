@@ -54,21 +54,30 @@ test("a workspace waits a limited time for a Pod that has every feature of its R
 
 const upTo = (max: number) => fc.integer({ min: 1, max });
 
-test("jobs exceed the slots of a Pod only if the pool cannot grow, or has not grown in time", () =>
-  forAllInWorld(fc.tuple(upTo(4), upTo(2), upTo(3)), 20, async ([jobs, slots, maxReplicas], { plane }) => {
-    await createPool(plane, { autoscaling: { maxReplicas }, capacity: { resources: { runs: slots } } });
+test("the workspaces of jobs are bound only when their Runs are nominated, however long they wait", () =>
+  forAllInWorld(fc.tuple(upTo(4), upTo(2)), 8, async ([jobs, slots], { plane }) => {
+    await createPool(plane);
+    const { uid } = (await plane.client.of(pods).get(named("pod"))).metadata;
     const owner = await plane.create(workflowRuns, { metadata: named("ci"), spec: { jobs: { a: job(["one"]) } } });
     const ownerReferences = [controllerReference(workflowRuns, owner)];
-    for (let n = 0; n < jobs; n++)
-      await plane.create(persistentWorkspaces, { ...workspace, metadata: { ...named(`job-${n}`), ownerReferences } });
+    const names = Array.from({ length: jobs }, (_, n) => `job-${n}`);
+    for (const name of names) {
+      await plane.create(persistentWorkspaces, {
+        metadata: { ...named(name), ownerReferences },
+        spec: { runtime: "bash", bindingMode: "WaitForFirstRun" },
+      });
+      const spec = { runtime: "bash", source: { inline: "true" }, workspace: { name } };
+      await plane.create(runs, { metadata: named(name), spec });
+    }
     await start(plane);
-    const bound = async () =>
-      (await plane.client.of(persistentWorkspaces).list({ namespace })).items.filter(
-        ({ status }) => status?.phase === "Bound",
-      );
-    expect(await bound()).toHaveLength(maxReplicas > 1 ? Math.min(jobs, slots) : jobs);
     await plane.elapse(maxUpdateWaitMs);
-    expect(await bound()).toHaveLength(jobs);
+    const nominated = names.slice(0, slots);
+    for (const name of nominated)
+      await plane.client.of(runs).patch(named(name), { status: { nominatedPodUID: uid } }, { subresource: "status" });
+    await plane.settle();
+    const { items } = await plane.client.of(persistentWorkspaces).list({ namespace });
+    const bound = items.filter(({ status }) => status?.phase === "Bound");
+    expect(bound.map(({ metadata }) => metadata.name)).toEqual(nominated);
   }));
 
 test.each([{}, { mode: "DedicatedPod" as const }])(

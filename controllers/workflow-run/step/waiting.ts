@@ -28,7 +28,7 @@ const ofWorkspace: Readonly<Record<string, string>> = {
 export function messageOf({ spec, status }: Run, boundPod?: string): string | undefined {
   const { reason = "", message, assignedPod, attempts = [] } = status ?? {};
   // The message of a job without a Pod only counts the Pods of its Runtime. The cache may not show a new binding yet.
-  const isUnplaced = boundPod === undefined && !message?.includes(" of workspace ");
+  const isUnplaced = boundPod === undefined && message?.includes(`any Pod of Runtime ${spec.runtime}`);
   if (reason === "InsufficientCapacity" && isUnplaced) return message;
   if (Object.hasOwn(ofWorkspace, reason)) return ofWorkspace[reason];
   const podNames = new Set([boundPod, assignedPod, ...attempts.map(({ pod }) => pod)]);
