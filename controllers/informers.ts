@@ -197,10 +197,11 @@ const needsPod = (workspace: PersistentWorkspace): boolean =>
 export const awaitsSlot = ({ spec, status }: Run): boolean =>
   spec.isolation !== "Pod" && spec.workspace === undefined && (status?.phase ?? "Pending") === "Pending";
 
-/** The containers and volumes are the bulk of a Pod, and no controller reads them. */
+/** The containers and volumes are the bulk of a Pod, and controllers read only the image of the runtime container. */
 function withoutContainers(pod: Pod): Pod {
   const { initContainers: _initContainers, volumes: _volumes, ...spec } = pod.spec;
-  return { ...pod, spec: { ...spec, containers: [] } };
+  const containers = spec.containers.slice(0, 1).map(({ name, image }) => ({ name, ...(image && { image }) }));
+  return { ...pod, spec: { ...spec, containers } };
 }
 
 /** Script, arguments and environment are the bulk of a Run, and no controller reads them. */

@@ -215,7 +215,7 @@ export function createPersistentWorkspace(
     return { dedicated: { workspace, runtime, hasContainers, hasIsolatedPods, set, pod, refusal: refusals.get(uid) } };
   }
 
-  /** Reads the ReplicaSet's template, because the cached Pods have no containers or volumes. */
+  /** Reads the ReplicaSet's template, because the cached Pods have no agent container or volumes. */
   function isPodUpToDate(pod: Pod): boolean {
     const [set, runtime] = [setOf(pod), informers.runtimes.get(runtimeOf(pod) ?? "")];
     return (

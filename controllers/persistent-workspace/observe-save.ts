@@ -41,7 +41,8 @@ export function saveSupportOf(
     return { problem: "the Pod belongs to an earlier release of kruntimes, which cannot save workspaces" };
   if (template !== undefined && describeStore(storeOfPod(template)) !== describeStore(runtime.artifactStore))
     return { problem: "the Pod does not have the Runtime's current artifact store" };
-  return { image: template?.spec.containers[0]?.image };
+  // A rollout deletes the ReplicaSet while its last Pod is still terminating.
+  return { image: (template ?? pod)?.spec.containers[0]?.image };
 }
 
 type Context = SaveState & ReconcileTime;
