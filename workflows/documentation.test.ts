@@ -16,13 +16,13 @@ const page = readFileSync(new URL("../docs/reference/expressions.md", import.met
 const pieces = (form: RegExp) => [...page.matchAll(form)].map(([, code = ""]) => code);
 
 const scripts: [language: Language, code: string][] = [
-  ...pieces(/```bash\n([\s\S]*?)```/g).map((code): [Language, string] => ["bash", "bash", code]),
+  ...pieces(/```bash\n([\s\S]*?)```/g).map((code): [Language, string] => ["bash", code]),
   ...pieces(/`(print\(.*?\))`/g).map((code): [Language, string] => ["python", code]),
   ...pieces(/`` (console\.log\(.*?\)) ``/g).map((code): [Language, string] => ["node", code]),
 ];
 
 test("every script on the expressions page is accepted", () => {
-  expect(scripts.map(([language]) => language)).toEqual(["bash", "bash", "bash", "python", "node"]);
+  expect(scripts.map(([language]) => language)).toEqual(["bash", "bash", "bash", "bash", "python", "node"]);
   for (const [language, code] of scripts) {
     const { template, errors } = compileTemplate(code, actionScopes([], [{ name: "a" }], []).step(1, []).rest, "run");
     expect(errors).toEqual([]);
