@@ -32,7 +32,7 @@ export const agentVersions = {
   retrySelection: 7,
   /** Saves and restores workspaces. */
   savedWorkspaces: 7,
-  current: 7,
+  current: 8,
 } as const;
 
 interface Container {
