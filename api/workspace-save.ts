@@ -14,6 +14,13 @@ export interface TransferReport {
   readonly error?: string;
 }
 
+/** The agent is still trying. This report has no `request`, because controllers of 0.3.0 would take it for a result. */
+export interface RetryReport {
+  /** The ID of the save or the restore. */
+  readonly retrying: string;
+  readonly error: string;
+}
+
 /** Returns the ID of the save that the agent has yet to finish. */
 export const pendingSave = ({ save }: Pick<PersistentWorkspaceStatus, "save"> = {}): string | undefined =>
   save?.archive === undefined ? save?.request : undefined;
@@ -34,15 +41,24 @@ export function savedArchive(workspace: PersistentWorkspace): string | undefined
 }
 
 /** Returns the agent's report on a request. Users can write annotations too, so an archive of another workspace is ignored. */
-export function reportOn({ metadata }: PersistentWorkspace, request: string | undefined): TransferReport | undefined {
+export function reportOn(workspace: PersistentWorkspace, request: string | undefined): TransferReport | undefined {
   if (request === undefined) return undefined;
-  const report: Record<string, unknown> | undefined = tryOrUndefined(() =>
-    JSON.parse(metadata.annotations?.[annotations.transferReport] ?? ""),
-  );
+  const report = parseReport(workspace);
   if (report?.request !== request) return undefined;
   const { archive, error } = report;
   if (typeof error === "string") return { request, error };
   if (archive === undefined) return { request };
   const isOwn = typeof archive === "string" && archivePattern.test(archive) && archive.startsWith(`${request}.`);
   return isOwn ? { request, archive } : undefined;
+}
+
+/** Returns the latest error of a request that the agent is still retrying. */
+export function retriedError(workspace: PersistentWorkspace, request: string | undefined): string | undefined {
+  if (request === undefined) return undefined;
+  const report = parseReport(workspace);
+  return report?.retrying === request && typeof report.error === "string" ? report.error : undefined;
+}
+
+function parseReport({ metadata }: PersistentWorkspace): Record<string, unknown> | undefined {
+  return tryOrUndefined(() => JSON.parse(metadata.annotations?.[annotations.transferReport] ?? ""));
 }
