@@ -2,17 +2,14 @@
  * Places jobs that take time, memory and disk space, on three nodes with the two-command installation. Jobs report to a ledger and
  * wait for the test, so no result depends on the speed of the machine.
  */
-import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
-import { joinNodes } from "#test/cluster/nodes.ts";
 import { bashRun, finished, readyPods } from "#test/cluster/platform.ts";
-import { script } from "#test/cluster/setup.ts";
-import { adminClient, apply, nodeAddress, testNamespace, until } from "#test/cluster/support.ts";
+import { adminClient, apply, nodeAddress, until } from "#test/cluster/support.ts";
+import { install, uninstall } from "#test/cluster/two-command.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
 import { type Ledger, startLedger } from "#test/support/ledger.ts";
-import { PageShell } from "#test/support/task-page.ts";
 
 const polling = { timeout: 120_000, interval: 250 };
 
@@ -29,25 +26,6 @@ const pools = { "one-pod": poolOf(1), bash: { replicas: 2 }, "four-pods": poolOf
 let client: Client;
 let ledger: Ledger;
 let namespace: string;
-
-/** Uses the images that the test setup has built. The `install` suite tests the command that builds and pushes them. */
-async function install(): Promise<void> {
-  await using shell = await PageShell.open({}, {});
-  await shell.run(script("install-cluster.sh", "prepare-single-node"));
-  const [repository, tag] = script("install-cluster.sh", "store-image").split(":");
-  await joinNodes();
-  namespace = (await testNamespace("placement")).name;
-  const values = {
-    artifacts: { included: { image: { repository, tag } } },
-    runtimes: { ...pools, python: { enabled: false }, node: { enabled: false } },
-  };
-  await shell.writeFile("values.json", JSON.stringify(values));
-  const command = join(import.meta.dirname, "../../../scripts/install.sh");
-  await shell.run(`
-    kubectl wait --for=delete namespace/kruntimes --timeout=5m
-    '${command}' localhost --tag test -n ${namespace} --runtimes-values values.json`);
-  for (const [name, { replicas }] of Object.entries(pools)) await readyPods(client, namespace, name, replicas);
-}
 
 const range = (length: number): number[] => Array.from({ length }, (_, n) => n);
 
@@ -121,12 +99,14 @@ describe.runIf(ownCluster)("on the two-command installation", () => {
   beforeAll(async () => {
     client = adminClient();
     ledger = await startLedger(await nodeAddress());
-    await install();
+    const runtimes = { ...pools, python: { enabled: false }, node: { enabled: false } };
+    namespace = await install("placement", { runtimes: { runtimes } });
+    for (const [name, { replicas }] of Object.entries(pools)) await readyPods(client, namespace, name, replicas);
   });
 
   afterAll(() => {
     ledger[Symbol.dispose]();
-    script("install-cluster.sh", "restore");
+    uninstall();
   });
 
   test("eight jobs run at the same time on four Pods with two slots each", async () => {
