@@ -85,9 +85,12 @@ export interface ArtifactTarget {
 }
 
 export interface PutOptions {
+  /** Specify the lowest known bound, because an upload that may exceed 48 GiB needs more memory. */
   readonly maxBytes: number;
   /** Aborting ends the upload with the signal's reason and leaves nothing behind. */
   readonly signal?: AbortSignal;
+  /** Called periodically while the store finishes an upload whose bytes it has already read. */
+  readonly onProgress?: (() => void) | undefined;
 }
 
 export interface StoredArtifact {

@@ -40,7 +40,9 @@ export function withStallTimeout(store: ArtifactStore, stall: StallOptions): Art
     owner: store.owner,
     locate: (target) => store.locate(target),
     put: (target, bytes, options) =>
-      untilStalled(stall, (progress) => store.put(target, watched(bytes, progress), { ...options, signal })),
+      untilStalled(stall, (progress) =>
+        store.put(target, watched(bytes, progress), { ...options, signal, onProgress: progress }),
+      ),
     open: async (ref) =>
       stallGuarded(
         await untilStalled(

@@ -12,6 +12,7 @@ import {
 import { prefixOf } from "#api/store-location.ts";
 import { collecting } from "#util/garbage-collection.ts";
 import type { Measured } from "../measure.ts";
+import type { PutOptions } from "../port.ts";
 import { type ClientOptions, createS3Client } from "./client.ts";
 import type { BucketSpec } from "./descriptor.ts";
 import { isMissing, storeError } from "./failures.ts";
@@ -43,26 +44,31 @@ export class Bucket {
   readonly prefix: string;
   readonly name: string;
   readonly #client: S3Client;
+  #completionClient: S3Client | undefined;
+  readonly #options: ClientOptions;
   readonly #spec: BucketSpec;
   readonly #checksums = new Optional();
   readonly #partChecksums = new Optional();
   readonly #batches = new Optional();
 
   constructor(options: ClientOptions) {
+    this.#options = options;
     this.#spec = options.spec;
     this.#client = createS3Client(options);
     this.name = options.spec.bucket;
     this.prefix = prefixOf(options.spec).replace(/.$/s, "$&/");
   }
 
-  put(path: string, source: Measured, signal?: AbortSignal): Promise<void> {
+  put(path: string, source: Measured, limits: PutOptions): Promise<void> {
     const deps = {
       client: this.#client,
+      completionClient: () => (this.#completionClient ??= createS3Client(this.#options, 0)),
+      clock: this.#options.clock,
       spec: this.#spec,
       checksums: this.#checksums,
       partChecksums: this.#partChecksums,
     };
-    return upload(deps, this.prefix + path, source, signal);
+    return upload(deps, this.prefix + path, source, limits);
   }
 
   async head(path: string): Promise<Pick<BucketObject, "sizeBytes" | "etag"> | undefined> {

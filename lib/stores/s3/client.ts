@@ -18,7 +18,10 @@ export interface ClientOptions {
 }
 
 /** Creates a client with settings that AWS and all S3-compatible servers accept (docs/operations/artifact-stores.md). */
-export function createS3Client({ spec, clock, secret, stallMs = 30_000 }: ClientOptions): S3Client {
+export function createS3Client(
+  { spec, clock, secret, stallMs = 30_000 }: ClientOptions,
+  socketTimeout = stallMs,
+): S3Client {
   const { endpoint, caBundle } = spec;
   const client = new S3Client({
     region: spec.region || "us-east-1",
@@ -32,7 +35,7 @@ export function createS3Client({ spec, clock, secret, stallMs = 30_000 }: Client
     expectContinueHeader: false,
     requestHandler: {
       connectionTimeout: stallMs,
-      socketTimeout: stallMs,
+      socketTimeout,
       ...(caBundle !== undefined && { httpsAgent: { ca: caBundle } }),
     },
     // The SDK caches credentials until they expire. These are read again for each request, so a rotation needs no restart.

@@ -2,6 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { readAll } from "#files/bytes.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { cachesPath } from "#stores/location.ts";
 import { encodeOwner } from "#stores/owner.ts";
 import { isRetryable, type Store, StoreUnavailableError } from "#stores/port.ts";
@@ -127,6 +128,38 @@ describe("faults", () => {
     const artifact = await open().open(ref);
     await put(open(), "other");
     await expect(readAll(artifact.read(2))).rejects.toThrow(StoreUnavailableError);
+  });
+});
+
+describe("a slow completion", () => {
+  /** The response of versitygw to a repeated request, while it is still joining the parts. */
+  const stillCopying: S3Fault = {
+    code: 200,
+    body: '<CompleteMultipartUploadResult><ETag>"new"</ETag></CompleteMultipartUploadResult>',
+  };
+
+  test.each<[string, S3Fault[], Buffer | undefined]>([
+    ["a proxy repeated the request", [stillCopying], undefined],
+    ["the connection was lost", ["reset", stillCopying], undefined],
+    ["it replaces an object of the same size", ["reset", stillCopying], Buffer.alloc(twoParts.length)],
+  ])("is reported only when the object exists, if %s", async (_, faults, previous) => {
+    if (previous !== undefined) s3.objects.set(key, previous);
+    s3.script = ({ operation }) => (operation === "CompleteMultipartUpload" ? faults.shift() : undefined);
+    await put(open(), twoParts);
+    expect(s3.objects.get(key)?.equals(twoParts)).toBe(true);
+  });
+
+  test("counts as progress until its time limit, and then fails with a retryable error", async () => {
+    const clock = new VirtualClock();
+    s3.fail("CompleteMultipartUpload", "stall");
+    let reports = 0;
+    const limits = { maxBytes: 1e9, onProgress: () => reports++ };
+    const failure = failureOf(open({ clock }).workspaces.put("a", stream(twoParts, 1 << 20), limits));
+    await expect.poll(() => s3.count("CompleteMultipartUpload"), { timeout: 20_000 }).toBe(1);
+    clock.advance(301_000);
+    expect((await failure).message).toContain("did not finish an upload of 5243880 bytes within 5m1s");
+    expect([isRetryable(await failure), s3.uploads.size]).toEqual([true, 0]);
+    expect(reports).toBeGreaterThan(0);
   });
 });
 

@@ -66,14 +66,10 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     // nothing.
     if (!(await has(runUid))) {
       const marker = Readable.from([Buffer.from(encodeOwner(owner))]);
-      await bucket.put(
-        markerPath(runUid),
-        measure(ownerMarkerName, marker, { maxBytes: maxOwnerMarkerBytes }),
-        limits.signal,
-      );
+      await bucket.put(markerPath(runUid), measure(ownerMarkerName, marker, { maxBytes: maxOwnerMarkerBytes }), limits);
     }
     const source = measure(path, bytes, limits);
-    await bucket.put(path, source, limits.signal);
+    await bucket.put(path, source, limits);
     return { location: locationOf(path), ...source.result() };
   }
 
@@ -147,7 +143,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
   const objectsIn = (directory: string): CacheStore => ({
     async put(name, bytes, limits) {
       const source = measure(name, bytes, limits);
-      await bucket.put(objectPath(directory, name), source, limits.signal);
+      await bucket.put(objectPath(directory, name), source, limits);
       return source.result();
     },
     open: async (name) => openObject(objectPath(directory, name)),

@@ -3,25 +3,23 @@ import { crc32 } from "node:zlib";
 import {
   AbortMultipartUploadCommand,
   type CompletedPart,
-  CompleteMultipartUploadCommand,
   CreateMultipartUploadCommand,
   PutObjectCommand,
-  type S3Client,
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
 import type { Measured } from "#stores/measure.ts";
+import type { PutOptions } from "#stores/port.ts";
 import { collecting } from "#util/garbage-collection.ts";
+import { type CompletionDeps, completeUpload } from "./complete.ts";
 import type { BucketSpec } from "./descriptor.ts";
 import { storeError } from "./failures.ts";
 import type { Optional } from "./optional.ts";
+import { partBytesOf } from "./part-size.ts";
 
-/** The minimum part size of S3. With its limit of 10,000 parts, this allows 48 GiB. */
-const defaultPartBytes = 5 * 1024 * 1024;
 /** One part is read while the other is sent; each is held in memory twice. */
 const defaultConcurrency = 2;
 
-export interface UploadDeps {
-  readonly client: S3Client;
+export interface UploadDeps extends CompletionDeps {
   readonly spec: BucketSpec;
   /** Whether the server accepts `x-amz-checksum-sha256`. */
   readonly checksums: Optional;
@@ -48,15 +46,11 @@ interface Part {
  *
  * @throws the source's error or the signal's reason unchanged, or StoreUnavailableError
  */
-export async function upload(
-  deps: UploadDeps,
-  key: string,
-  source: Measured,
-  signal: AbortSignal | undefined,
-): Promise<void> {
+export async function upload(deps: UploadDeps, key: string, source: Measured, limits: PutOptions): Promise<void> {
   const { spec } = deps;
+  const { signal } = limits;
   const transfer = { ...deps, object: { Bucket: spec.bucket, Key: key }, options: signal && { abortSignal: signal } };
-  const parts = partsOf(collecting(source.bytes), partBytesOf(spec));
+  const parts = partsOf(collecting(source.bytes), partBytesOf(spec, limits));
   let sourceError: unknown;
   async function nextPart(): Promise<Part | undefined> {
     try {
@@ -69,7 +63,7 @@ export async function upload(
   try {
     const unsent = [await nextPart()];
     if (unsent[0]?.isLast) await putWhole(transfer, Buffer.concat(unsent[0].chunks));
-    else await putParts(transfer, async () => unsent.pop() ?? nextPart());
+    else await putParts(transfer, limits, async () => unsent.pop() ?? nextPart());
   } catch (error) {
     signal?.throwIfAborted();
     throw sourceError ?? storeError(error, spec);
@@ -77,8 +71,6 @@ export async function upload(
     parts.return(undefined).catch(() => {}); // not awaited, because a hanging source would block this call too
   }
 }
-
-const partBytesOf = (spec: BucketSpec): number => spec.uploadPartSize ?? defaultPartBytes;
 
 /** All parts except the last have exactly the given size, as some servers require. An empty source has one empty part. */
 async function* partsOf(bytes: AsyncIterable<Uint8Array>, partBytes: number): AsyncGenerator<Part, undefined> {
@@ -103,14 +95,19 @@ async function putWhole({ client, checksums, object, options }: Transfer, body: 
   );
 }
 
-async function putParts(transfer: Transfer, nextPart: () => Promise<Part | undefined>): Promise<void> {
+async function putParts(
+  transfer: Transfer,
+  limits: PutOptions,
+  nextPart: () => Promise<Part | undefined>,
+): Promise<void> {
   const { client, spec, object, options } = transfer;
   const { id, takesCrc } = await openUpload(transfer);
   const opened = { ...object, UploadId: id };
   const completed: CompletedPart[] = [];
   const errors: unknown[] = [];
+  let sizeBytes = 0;
   async function sendParts(): Promise<void> {
-    const buffer = Buffer.allocUnsafe(partBytesOf(spec));
+    const buffer = Buffer.allocUnsafe(partBytesOf(spec, limits));
     while (errors.length === 0) {
       // Only the copy is kept during the request, so the chunks can be collected while they are young.
       const part = await nextPart().then((next) => next && { number: next.number, body: join(next.chunks, buffer) });
@@ -118,6 +115,7 @@ async function putParts(transfer: Transfer, nextPart: () => Promise<Part | undef
       const fields = { PartNumber: part.number, ...(takesCrc && { ChecksumCRC32: crcOf(part.body) }) };
       const sent = await client.send(new UploadPartCommand({ ...opened, ...fields, Body: part.body }), options);
       completed[part.number - 1] = { ...fields, ETag: sent.ETag };
+      sizeBytes += part.body.length;
     }
   }
   try {
@@ -125,10 +123,7 @@ async function putParts(transfer: Transfer, nextPart: () => Promise<Part | undef
     const length = spec.uploadConcurrency ?? defaultConcurrency;
     await Promise.all(Array.from({ length }, () => sendParts().catch((error: unknown) => errors.push(error))));
     if (errors.length > 0) throw errors[0];
-    await client.send(
-      new CompleteMultipartUploadCommand({ ...opened, MultipartUpload: { Parts: completed } }),
-      options,
-    );
+    await completeUpload(transfer, { ...opened, MultipartUpload: { Parts: completed } }, sizeBytes, limits);
   } catch (error) {
     await abortUpload(transfer, id);
     throw error;

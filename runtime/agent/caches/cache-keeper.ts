@@ -10,6 +10,13 @@ import { tryOrUndefined } from "#util/fallback.ts";
 import { collecting } from "#util/garbage-collection.ts";
 import { type Entry, entriesIn, entryId, hashOfKey, objectsOf, startOfKey, surplus } from "./entries.ts";
 
+interface CacheContent {
+  readonly bytes: AsyncIterable<Uint8Array>;
+  readonly sizeBytes: number;
+  /** Called while the store finishes the upload. */
+  readonly onProgress?: () => void;
+}
+
 export interface CacheKeeperDeps {
   readonly store: CacheStore;
   /** For all entries of the namespace. With 0, the Runtime uses no caches. */
@@ -82,7 +89,7 @@ export class CacheKeeper {
   async save(
     group: string,
     key: string,
-    { bytes, sizeBytes }: { readonly bytes: AsyncIterable<Uint8Array>; readonly sizeBytes: number },
+    { bytes, sizeBytes, onProgress }: CacheContent,
     signal: AbortSignal,
   ): Promise<boolean> {
     const { budgetBytes, clock, random } = this.#deps;
@@ -94,7 +101,11 @@ export class CacheKeeper {
     if (await this.has(group, key)) return false;
     await this.#trim(budgetBytes - sizeBytes);
     const id = entryId(group, key, clock.now(), random.uuid());
-    const { digest } = await this.#store.put(objectsOf(id)[1], collecting(bytes), { maxBytes: sizeBytes, signal });
+    const { digest } = await this.#store.put(objectsOf(id)[1], collecting(bytes), {
+      maxBytes: sizeBytes,
+      signal,
+      onProgress,
+    });
     // Other Pods may have saved this key, or used the free space, during the transfer.
     const isFirst = !(await this.has(group, key));
     await (isFirst ? this.#writeRecord(id, { key, digest }) : this.#store.delete(objectsOf(id)));

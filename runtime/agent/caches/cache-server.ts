@@ -88,7 +88,7 @@ async function perform(
   if (operation === "save") {
     const file = await files.openFile(transfer.path);
     const { sizeBytes } = file.info;
-    const content = { bytes: watched(file.read(0, sizeBytes), transfer), sizeBytes };
+    const content = { bytes: watched(file.read(0, sizeBytes), transfer), sizeBytes, onProgress: transfer.progress };
     return (await caches.save(own, key, content, transfer.signal).finally(() => file.close())) ? {} : { key };
   }
   const match = await caches.find(groups, keys);

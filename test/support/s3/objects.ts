@@ -123,7 +123,8 @@ export class S3Objects {
     }
     this.uploads.delete(id);
     if (operation === "AbortMultipartUpload") return { code: 204 };
-    this.objects.set(key, Buffer.concat(upload.parts));
-    return { code: 200, body: xml("CompleteMultipartUploadResult", { Key: key }) };
+    const object = Buffer.concat(upload.parts);
+    this.objects.set(key, object);
+    return { code: 200, body: xml("CompleteMultipartUploadResult", { Key: key, ETag: etagOf(object) }) };
   }
 }
