@@ -26,6 +26,10 @@ export function deadlineOf(times: JobTimes, timeoutMs: number | undefined): numb
   return start + (times.queuedMs ?? 0) + timeoutMs;
 }
 
+/** Whether the job is still waiting behind other work. A job that ended in the queue can keep its `queuedSince`. */
+export const isInQueue = ({ queuedSince, completionTime }: JobTimes): boolean =>
+  queuedSince !== undefined && completionTime === undefined;
+
 /** Returns the phase to display for a job, or for one of its steps. Both are stored as `Running` while the job waits for a Pod. */
 export function shownPhase(job: JobStatus, step?: Pick<StepStatus, "phase">): JobPhase | StepPhase {
   const { phase } = step ?? job;

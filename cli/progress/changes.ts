@@ -1,4 +1,4 @@
-import { type JobTimes, runningMsOf, shownPhase } from "#api/job-times.ts";
+import { type JobTimes, queuedMsOf, runningMsOf, shownPhase } from "#api/job-times.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isTerminal } from "#api/runs.ts";
@@ -101,9 +101,10 @@ function fact(key: string, label: string, status: ReportedStatus): [string, Fact
 function durationOf(times: JobTimes): string {
   const end = parseTime(times.completionTime);
   const runningMs = end === undefined ? undefined : runningMsOf(times, end);
-  if (runningMs === undefined) return "";
+  if (end === undefined || runningMs === undefined) return "";
+  const waitedMs = queuedMsOf(times, end);
   const format = (ms: number) => formatDuration(Math.round(ms / 10) * 10);
-  return times.queuedMs ? ` ${format(runningMs)} (waited ${format(times.queuedMs)})` : ` ${format(runningMs)}`;
+  return waitedMs > 0 ? ` ${format(runningMs)} (waited ${format(waitedMs)})` : ` ${format(runningMs)}`;
 }
 
 /** Returns the reason and the first line of the message, except for the phases Running and Succeeded. */

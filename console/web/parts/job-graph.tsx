@@ -64,8 +64,12 @@ function JobBox({ job, selected, href }: { readonly job: PlacedJob } & Omit<Prop
       </a>
       {instances.length > 0 && (
         <div class="instances">
-          {instances.map(([instance, { phase: each, matrix }]) => (
-            <span key={instance} class={lookOf(each)} title={`${instance} ${each}\n${matrixValues(matrix)}`} />
+          {instances.map(([instance, each]) => (
+            <span
+              key={instance}
+              class={lookOf(shownPhase(each))}
+              title={`${instance} ${shownPhase(each)}\n${matrixValues(each.matrix)}`}
+            />
           ))}
         </div>
       )}

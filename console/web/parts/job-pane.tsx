@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
 import { isFromArchive } from "#api/archive-api.ts";
-import { shownPhase } from "#api/job-times.ts";
+import { isInQueue, queuedMsOf, shownPhase } from "#api/job-times.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isUnconfirmed } from "#api/workflow-phases.ts";
 import { stepMessage } from "#api/workflow-summary.ts";
@@ -42,7 +42,8 @@ interface Props {
 /** One job: the log of one of its steps, the instances of its matrix, or the jobs of the Workflow that it calls. */
 export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, links, may, onAction }: Props) {
   const { namespace = "" } = run.metadata;
-  const { workflowRunName, batchName, outputs, cannotMove, queuedSince, queuedMs } = job.status;
+  const { workflowRunName, batchName, outputs, cannotMove } = job.status;
+  const waitedMs = isInQueue(job.status) ? 0 : queuedMsOf(job.status, 0);
   const skip = may.start && !isLoading ? skipVerb(run, job, top) : undefined;
   const verbs = [skip, rerunVerb(run, job)].filter((verb) => verb !== undefined);
   const stepRun = useStepRun(namespace, step?.runName, isFromArchive(run));
@@ -60,7 +61,7 @@ export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, l
         <Phase phase={shownPhase(job.status, step)} />
         {step?.exitCode !== undefined && step.exitCode !== 0 && <span class="dim">exit code {step.exitCode}</span>}
         <Usage of={stepRun} />
-        {queuedMs !== undefined && <span class="dim">the job waited {span(queuedMs)} for capacity</span>}
+        {waitedMs > 0 && <span class="dim">the job waited {span(waitedMs)} for capacity</span>}
         {step?.gate?.approvedBy !== undefined && <span>approved by {step.gate.approvedBy}</span>}
         {step?.gate?.rejectedBy !== undefined && <span>rejected by {step.gate.rejectedBy}</span>}
         {(step ?? job.status).continued && job.status.phase !== "Skipped" && (
@@ -77,7 +78,7 @@ export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, l
         {job.kind !== "matrix" && <JobAttempts job={job} step={step} links={links} />}
         {may.act && <Actions run={run} verbs={verbs} subject={job.label} onDone={onAction} />}
       </header>
-      {queuedSince !== undefined && (
+      {isInQueue(job.status) && (
         <p class="notice">This job is waiting for a Pod with free capacity. Its timeout is paused.</p>
       )}
       {cannotMove !== undefined && <p class="notice">This job cannot leave its Pod: {cannotMove}</p>}
@@ -199,7 +200,7 @@ function InnerJobs({ job, links }: Pick<Props, "job" | "links">) {
     >
       {job.children.map((child) => (
         <a key={child.path} href={links.to(child)}>
-          <Phase phase={child.status.phase} />
+          <Phase phase={shownPhase(child.status)} />
           <span class="name">{matrixValues(child.latest.matrix) || child.title}</span>
           {child.title !== child.id && <small>{child.id}</small>}
           <Duration of={child.status} />

@@ -1,4 +1,4 @@
-import { type JobTimes, queuedMsOf } from "#api/job-times.ts";
+import { isInQueue, type JobTimes, queuedMsOf } from "#api/job-times.ts";
 import { ticking } from "../browser/clock.ts";
 import { outage } from "../live/connection.ts";
 import { ago, lasted, localTime, span } from "../model/times.ts";
@@ -38,6 +38,6 @@ export function Duration({ of }: { readonly of: JobTimes | undefined }) {
   if (of?.startTime === undefined) return null;
   // A finished duration no longer changes, so it is not re-rendered every second.
   const now = of.completionTime === undefined ? lastKnownTime() : 0;
-  const text = of.queuedSince === undefined ? lasted(of, now) : `waiting ${span(queuedMsOf(of, now))}`;
+  const text = isInQueue(of) ? `waiting ${span(queuedMsOf(of, now))}` : lasted(of, now);
   return <span class="time">{text}</span>;
 }

@@ -1,4 +1,4 @@
-import { queuedMsOf, runningMsOf, shownPhase } from "#api/job-times.ts";
+import { isInQueue, queuedMsOf, runningMsOf, shownPhase } from "#api/job-times.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run, RunPhase, RunStatus } from "#api/kinds/run.ts";
 import type {
@@ -174,7 +174,7 @@ export function lackOf({ status }: WorkflowRun): Pick<Condition, "reason" | "mes
 function queueRemarks(job: JobStatus, now: number): string[] {
   const seconds = Math.round(queuedMsOf(job, now) / 1000);
   const time = formatDuration(seconds * 1000);
-  if (job.queuedSince !== undefined) return [`waiting ${time} for capacity`];
+  if (isInQueue(job)) return [`waiting ${time} for capacity`];
   return seconds === 0 ? [] : [`waited ${time}`];
 }
 

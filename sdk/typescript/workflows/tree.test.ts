@@ -271,3 +271,9 @@ test("the first line counts the jobs that were left out", () => {
   const jobs = { ...ended.jobs, mac: { phase: "Skipped", reason: "LeftOut" } } as const;
   expect(render({ ...ended, progress: "3/3", jobs })[0]).toContain("3/3 jobs  1 left out");
 });
+
+test("a job that ended in the queue is no longer shown as waiting", () => {
+  const startTime = "2026-01-01T00:00:00Z";
+  const times = { startTime, queuedSince: startTime, completionTime: "2026-01-01T00:00:30Z" };
+  expect(render({ phase: "Failed", jobs: { build: { phase: "Cancelled", ...times } } })[1]).toContain("waited 30s");
+});
