@@ -42,7 +42,7 @@ export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues
   for (const step of stepsOf(job)) {
     const taken: RunArtifactInput[] = [];
     for (const reference of step.artifacts) {
-      const found = resolveReference(reference, `step "${step.name}"`, jobs, values);
+      const found = resolveReference(reference, `step "${step.name}"`, jobs, values, job.undoes);
       if ("ok" in found) return found;
       taken.push(...found);
     }
@@ -56,12 +56,15 @@ export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues
 /**
  * Selects from what a job's successful steps have stored, however the job ended, such as the state that a cleanup job needs. A
  * named artifact must exist, and a pattern may match nothing.
+ *
+ * @param undoes the jobs whose work the downloading job reverses
  */
 export function resolveReference(
   source: ArtifactSource,
   step: string,
   jobs: Jobs,
   values: ContextValues,
+  undoes: readonly string[] = [],
 ): RunArtifactInput[] | ArtifactFailure {
   if (!isFromJob(source)) {
     // An optional input that was omitted is an empty string.
@@ -73,7 +76,8 @@ export function resolveReference(
   const wrong = known.ok ? checkArtifactName(known.value)?.message : known.message;
   if (!known.ok || wrong !== undefined)
     return failure("ExpressionFailed", `${step} needs an artifact from job "${producer}": ${wrong}`);
-  if (perInstance) return gatherInstances({ producer, name: known.value, isPattern, path }, step, jobs);
+  if (perInstance)
+    return gatherInstances({ producer, name: known.value, isPattern, path }, step, jobs, undoes.includes(producer));
   const status = memberOf(jobs, producer) ?? { phase: "Waiting" };
   const where = (name: string) => `${step} needs artifact "${name}" from job "${producer}"`;
   const ending = status.phase === "Succeeded" ? "" : `did not succeed (${status.phase}) and `;
@@ -99,18 +103,22 @@ export function resolveReference(
 }
 
 /**
- * Selects artifacts from every instance of a matrix. A name is required of the instances that succeeded, and leaves out the other
- * instances, whose files may be incomplete. The directories have three digits, so that they sort in the order of the matrix.
+ * Selects artifacts from every instance of a matrix. A name is required of the instances that succeeded. It leaves
+ * out the other instances, whose files may be incomplete, unless the job undoes the matrix. The directories have three
+ * digits, so that they sort in the order of the matrix.
  */
 function gatherInstances(
   { producer, name, isPattern, path }: { producer: string; name: string; isPattern: true | undefined; path: string },
   step: string,
   jobs: Jobs,
+  isUndone: boolean,
 ): RunArtifactInput[] | ArtifactFailure {
   const inputs: RunArtifactInput[] = [];
   for (const [index, instance] of instanceStatuses(jobs, producer).entries()) {
-    if (!isPattern && outcomeOf(instance) !== "success") continue;
     const stored = Object.keys(instance.artifacts ?? {}).sort();
+    // A job that undoes the matrix must also remove what a failed instance has created.
+    const isIncluded = isPattern || outcomeOf(instance) === "success" || (isUndone && stored.includes(name));
+    if (!isIncluded) continue;
     for (const selected of isPattern ? stored.filter((each) => fitsPattern(each, name)) : [name]) {
       const ref = memberOf(instance.artifacts, selected);
       if (ref === undefined) {

@@ -116,6 +116,16 @@ test("a name leaves out the instances that did not succeed, and a pattern includ
   expect(gather(all, instances)).toEqual(["in/000/a", "in/002/a"]);
 });
 
+test.each([
+  ["each", ["in/000/a", "in/002/a", "in/003/a"]],
+  ["list", ["in/003/a"]],
+])("a cleanup job that undoes the job %s downloads %j by name", (undoes, paths) => {
+  const instances = [storing("Failed", "a"), storing("Failed"), storing("Cancelled", "a"), storing("Succeeded", "a")];
+  const { sum } = compile({ if: "always()", undoes, ...downloading({ from: `${all}.a`, path: "in" }) });
+  const found = resolveArtifacts(sum, statusOf(instances), {});
+  expect(found.ok && found.inputs.get("s")?.map(({ path }) => path)).toEqual(paths);
+});
+
 test("a successful instance must have the named artifact", () => {
   const instances = [storing("Succeeded", "a"), storing("Succeeded", "b")];
   expect(() => gather(`${all}.a`, instances)).toThrow('from job "each.1", which did not produce it');

@@ -63,6 +63,7 @@ export const downloadsOf = ({ batch, steps = [], with: given = {} }: JobSpec): N
 export function findDownloads(
   run: Pick<RunState, "jobs" | "inputs">,
   downloads: NonNullable<StepSpec["artifacts"]>,
+  undoes: readonly string[] = [],
 ): string[] {
   return downloads.flatMap(({ from, pattern = "*", path }) => {
     const [, id = "", , name] = from.replace(".instances.*", "").split(".");
@@ -70,7 +71,7 @@ export function findDownloads(
     const job = run.jobs.get(id);
     if (from.includes(".instances.")) {
       return (job?.instances ?? []).flatMap(({ phase, artifacts = {} }, index) => {
-        if (name !== undefined && phase !== "Succeeded") return [];
+        if (name !== undefined && phase !== "Succeeded" && !(undoes.includes(id) && name in artifacts)) return [];
         const own = Object.entries(artifacts).filter(([stored]) => matchesGlob(stored, name ?? pattern));
         if (name !== undefined && own.length === 0) throw new EvaluationError(`${from} is missing`);
         return own.map(([stored, producer]) => `${path}/${`00${index}`.slice(-3)}/${stored}=${producer}`);

@@ -141,6 +141,8 @@ export interface StepScope {
   readonly stepEnv: readonly string[];
   /** Artifacts that the next script receives. */
   readonly downloads: string[];
+  /** The jobs whose work this job reverses. */
+  readonly undoes?: readonly string[];
   /** Returns `job.status` for the steps of an Action. */
   readonly jobStatus?: () => string;
   readonly isCancelled: Predicate;

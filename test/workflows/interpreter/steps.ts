@@ -130,7 +130,7 @@ function* runStep(outer: StepScope, step: StepSpec, kept: Result["steps"]): Task
     ...outer,
     env: { ...outer.env, ...renderAll(step.env, outer.contexts) },
     stepEnv: [...outer.stepEnv, ...Object.keys(step.env ?? {})],
-    downloads: step.artifacts ? findDownloads(outer.run, step.artifacts) : outer.downloads,
+    downloads: step.artifacts ? findDownloads(outer.run, step.artifacts, outer.undoes) : outer.downloads,
   }));
   if (scope === undefined) return { phase: "Failed" };
   return yield* step.uses === undefined ? runScript(scope, step) : runAction(scope, step, kept);

@@ -9,6 +9,7 @@ import { downloadsOf, findDownloads } from "./script.ts";
 import { canStartWork, type JobResult, newRunState, type RunState, required } from "./state.ts";
 import { runSteps } from "./steps.ts";
 import { anyOf, type Predicate, type Task, timeoutOf } from "./timeline.ts";
+import { undoesOf } from "./undone.ts";
 import { declarationsOf, resolveInputs, withOutputs } from "./values.ts";
 
 /** A job, or one instance of a matrix. */
@@ -49,7 +50,18 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
   run.continuedJobs.delete(instance.key);
   const workspace = kept?.workspace ?? { variables: {}, artifacts: {}, isPodStarting: job.isolation === "Pod" };
   const hasTimedOut = run.time.timeout(timeoutOf(job));
-  const scope = { run, workspace, attempt, contexts, env, stepEnv: [], downloads: [], isCancelled, hasTimedOut };
+  const scope = {
+    run,
+    workspace,
+    attempt,
+    contexts,
+    env,
+    stepEnv: [],
+    undoes: undoesOf(job),
+    downloads: [],
+    isCancelled,
+    hasTimedOut,
+  };
   const result = yield* runSteps({ ...scope, isAborted: run.isTerminated }, job.steps ?? [], kept?.steps);
   if (hasTimedOut()) run.applied.add("job: times out");
   if (job.isolation === "Pod") run.applied.add("job: is isolated");
