@@ -68,19 +68,24 @@ const outdatedWork: Rule = ({ reopenedNeed, isWholeMatrixReopened, undoneBy }) =
   return isWholeMatrixReopened ? "its whole matrix runs again" : undefined;
 };
 
-const overrideAdvice = "if it has undone nothing, set ignoreCleanup (--ignore-cleanup)";
+/** Advises `ignoreCleanup` only if the job could then continue. */
+function overrideAdvice(job: PartialJob): string {
+  const obstacle = uncertainCondition(job) ?? lostWork(job);
+  return obstacle ? `also, ${obstacle}` : "if it has undone nothing, set ignoreCleanup (--ignore-cleanup)";
+}
 
-const cleanupStep: Rule = ({ steps }, ignoreCleanup) => {
+const cleanupStep: Rule = (job, ignoreCleanup) => {
+  const { steps } = job;
   if (steps?.laterStep === undefined) return undefined;
   const why = `the later step "${steps.laterStep}" has run, and may have undone earlier steps`;
   // The last steps of a GitHub job always remove what its actions have set up.
   if (steps.isGithubJob) return why;
-  return ignoreCleanup ? undefined : `${why}; ${overrideAdvice}`;
+  return ignoreCleanup ? undefined : `${why}; ${overrideAdvice(job)}`;
 };
 
 const cleanupJob: Rule = (job, ignoreCleanup) => {
   if (job.cleanupJob === undefined || ignoreCleanup) return undefined;
-  return `the cleanup job "${job.cleanupJob}" has run, and may have undone earlier steps; ${overrideAdvice}`;
+  return `the cleanup job "${job.cleanupJob}" has run, and may have undone earlier steps; ${overrideAdvice(job)}`;
 };
 
 /** The status does not show whether the step ran or was skipped before the stop, or because of it. */

@@ -106,6 +106,32 @@ test("the Retry is rejected after a cleanup step", async () => {
   expect((await retry({ ignoreCleanup: true })).message).toContain("continues from a/check");
 });
 
+test("a rejection does not advise ignoreCleanup if the job could not continue with it either", async () => {
+  await world.run("ci", { a: withStep("undo", "failure()") });
+  await failCheck();
+  await world.finish("ci", "a", "undo");
+  await expectRejection("set ignoreCleanup");
+  await setWorkspace("Lost");
+  await expectRejection("its Pod was lost");
+});
+
+test("ignoreCleanup applies to the cleanup steps and jobs of a called Workflow", async () => {
+  const jobs = { a: withStep("report", "failure()"), b: job(["notify"], { needs: "a", if: "failure()" }) };
+  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs } });
+  await world.run("ci", { call: { uses: "inner" } });
+  const child = (await world.status("ci")).jobs?.call?.workflowRunName ?? "";
+  await setWorkspace("Bound");
+  await world.finish(child, "a", "reboot");
+  await world.finish(child, "a", "check", "Failed");
+  await world.finish(child, "a", "report");
+  await world.finish(child, "b", "notify");
+  await expectRejection('the later step "report" has run');
+  expect((await retry({ ignoreCleanup: true })).message).toContain("continues from call/a/check");
+  const { steps = [] } = (await world.status(child)).jobs?.a ?? {};
+  expect(steps.map(({ phase }) => phase)).toEqual(["Succeeded", "Running", "Waiting"]);
+  expect(await workspaces()).toHaveLength(1);
+});
+
 test("a step that a Stop has excluded does not count as done", async () => {
   await world.run("ci", { a: withStep("publish", "!cancelled()") });
   await setWorkspace("Bound");

@@ -77,6 +77,7 @@ function planCalls(calls: readonly StartedCall[], context: AttemptContext): Atte
   return plans;
 }
 
+/** `ignoreCleanup` changes no plan. The statechart applies it to the `partialJobs` of every depth. */
 const inheritedOptions = ({ failedItems, fromFailedStep }: RetryOptions): RetryOptions => ({
   ...(failedItems && { failedItems }),
   ...(fromFailedStep && { fromFailedStep }),

@@ -352,13 +352,13 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     { make: { phase: "Failed" }, use: jobWithSteps("Failed", "Succeeded") },
   ),
   "a Retry from the failed step after a cleanup step": fromFailedStep(
-    'the later step "three" has run, and may have undone earlier steps; if it has undone nothing, set ignoreCleanup (--ignore-cleanup)',
+    'the later step "three" has run, and may have undone earlier steps; also, its workspace no longer exists',
     { steps: { ...stepFacts, laterStep: "three" } },
     { make: jobWithSteps("Failed", "Succeeded", "Failed", "Succeeded") },
   ),
   "a Retry from the failed step after a cleanup job": {
     ...fromFailedStep(
-      'the cleanup job "use" has run, and may have undone earlier steps; if it has undone nothing, set ignoreCleanup (--ignore-cleanup)',
+      'the cleanup job "use" has run, and may have undone earlier steps; also, its workspace no longer exists',
       { cleanupJob: "use" },
     ),
     workflow: { jobs: { ...workflow.jobs, use: { ...workflow.jobs.use, if: "always()" } } },

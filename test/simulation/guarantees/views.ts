@@ -135,6 +135,17 @@ export function retryOfCaller(world: World, { metadata, status }: WorkflowRun): 
     .find((call) => call?.name === metadata.name && call.rootAttempt === status?.rootAttempt);
 }
 
-/** Whether a Retry can have set `ignoreCleanup`. A child run does not record that option of its caller's Retry. */
-export const ignoresCleanup = (world: World, flow: WorkflowRun, old: WorkflowRun): boolean =>
-  retryOfCaller(world, flow)?.fromFailedStep ?? appliedBy(world, flow, old).some(({ retry }) => retry?.ignoreCleanup);
+/** Whether the Retry that began this attempt set `ignoreCleanup`. A child run follows a Retry of its top-level run. */
+export function ignoresCleanup(world: World, flow: WorkflowRun, old: WorkflowRun): boolean {
+  if (retryOfCaller(world, flow) === undefined)
+    return appliedBy(world, flow, old).some(({ retry }) => retry?.ignoreCleanup);
+  return (topLevelRunOf(world, flow).status?.actionHistory ?? [])
+    .filter(({ attempt }) => attempt === flow.status?.rootAttempt)
+    .some(({ name }) => world.lastVersion(workflowActions, name)?.spec.retry?.ignoreCleanup);
+}
+
+function topLevelRunOf(world: World, flow: WorkflowRun): WorkflowRun {
+  const owner = flow.metadata.ownerReferences?.find(({ kind }) => kind === workflowRuns.kind);
+  const caller = owner && world.lastVersion(workflowRuns, owner.name);
+  return caller ? topLevelRunOf(world, caller) : flow;
+}
