@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { batches, persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { createBatchController } from "#controllers/batch/controller.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { pods } from "#kube/builtin.ts";
@@ -91,6 +91,40 @@ test.each([false, true])("the group also waits for the grace period of the Pod (
   expect(await nextAfter(69_000)).toMatchObject({ phase: "Pending" });
   expect(await nextAfter(1100)).toMatchObject({ phase: "InProgress" });
 });
+
+const slowPod = (runtime: string) => ({
+  metadata: { ...named("p"), labels: { [labels.runtime]: runtime }, annotations: { [annotations.gracePeriod]: "10m" } },
+  spec: { containers: [{ name: "runtime", image: "x" }] },
+});
+
+test.each(kinds.slice(0, 2))(
+  "after a restart, the group of %s ignores the grace period of other Runtimes",
+  async (_, work) => {
+    const { plane, client, run, start, nextAfter } = await setUp(work);
+    await plane.create(pods, slowPod("other"));
+    plane.stopControllers();
+    await client.of(runs).delete(run.metadata);
+    await start();
+    expect(await nextAfter(10_100)).toMatchObject({ phase: "InProgress" });
+  },
+);
+
+test.each(["holder", "Batch"])(
+  "a %s that was deleted during a restart could have used any Runtime",
+  async (deleted) => {
+    const { plane, client, run, start, nextAfter } = await setUp({
+      "runs-on": "bash",
+      batch: { completions: 1, run: "true" },
+    });
+    await plane.create(pods, slowPod("bash"));
+    plane.stopControllers();
+    if (deleted === "holder") await client.of(workflowRuns).delete(named("holder"));
+    else await client.of(batches).delete(named(run.metadata.ownerReferences?.[0]?.name ?? ""));
+    await start();
+    expect(await nextAfter(609_000)).toMatchObject({ phase: "Pending" });
+    expect(await nextAfter(1100)).toMatchObject({ phase: "InProgress" });
+  },
+);
 
 test("the chunks of a deleted Batch get time to exit", async () => {
   const { client, nextAfter } = await setUp({ "runs-on": "bash", batch: { completions: 1, run: "true" } });

@@ -11,6 +11,7 @@ import { exitMs, type PreviousWork } from "#machines/concurrency/group.ts";
 import { parseTime } from "#util/time.ts";
 import { familyOf } from "../run/family.ts";
 import { groupKeyOf, type Member, memberAbove } from "./members.ts";
+import { watchRestartGrace } from "./restart-grace.ts";
 
 /** The deletion of an unfinished Run. */
 interface Deletion {
@@ -35,6 +36,7 @@ export function watchLeftovers(
 ): (next: Member, holders: readonly Member[], time: ReconcileTime) => PreviousWork {
   const { runs, batches, workflowRuns, workspaces, pods } = informers;
   const family = familyOf(informers);
+  const restartGrace = watchRestartGrace(informers, clock);
   const startedAt = clock.now();
   /** The deletion whose program can exit last, by the key of its group. */
   const deletions = new Map<string, Deletion>();
@@ -64,18 +66,17 @@ export function watchLeftovers(
     return batch?.metadata.uid === owner?.uid ? batch : undefined;
   }
 
-  function deletionBefore(next: Member): Deletion | undefined {
+  function deletionBefore(next: Member, holders: readonly Member[]): Deletion | undefined {
     const known = deletions.get(groupKeyOf(next));
     if ((parseTime(next.joinTime) ?? 0) >= startedAt) return known;
-    // This process does not know which Runs were deleted just before it started.
-    const gracePeriodMs = longestGracePeriod(pods.byIndex("namespace", next.run.metadata.namespace ?? ""));
+    const gracePeriodMs = restartGrace(next, holders);
     return lastToExit({ time: startedAt, gracePeriodMs }, known);
   }
 
   return (next, holders, { now, hasPassed }) => {
     const isLeftover = (object: KubeObject) => memberAbove(batchOf(object) ?? object, holders, family) === undefined;
     const key = groupKeyOf(next);
-    const deletion = deletionBefore(next);
+    const deletion = deletionBefore(next, holders);
     if (deletion !== undefined) hasPassed(exitTimeOf(deletion)); // sets the timer
     return {
       unfinished: Object.entries({ WorkflowRun: workflowRuns, Batch: batches, Run: runs }).flatMap(([kind, cache]) =>

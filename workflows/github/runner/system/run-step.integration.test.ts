@@ -184,6 +184,18 @@ describe("results", () => {
     expect(await running).toMatchObject({ code: 143, outputs: { a: "1" } });
   });
 
+  test("a cancelled step gets the grace period of its Runtime to release a lock", async () => {
+    const job = testJob({ env: { KRUNTIME_GRACE_PERIOD_MS: "60000" } });
+    const stop = new AbortController();
+    // The trap outlasts the default period.
+    const step = { run: "trap 'sleep 2; rm lock; exit 0' TERM; touch lock; while :; do sleep 0.05; done" };
+    const running = job.task({ phase: "main", key: "a", step }, {}, stop.signal);
+    await expect.poll(() => existsSync(`${job.workspace}/lock`), { timeout: 10_000 }).toBe(true);
+    stop.abort();
+    await running;
+    expect(existsSync(`${job.workspace}/lock`)).toBe(false);
+  });
+
   test("the summary reaches the agent's file", async () => {
     expect((await testJob().step({ run: 'printf "# Title" >> $GITHUB_STEP_SUMMARY' })).summary).toBe("# Title\n");
   });
