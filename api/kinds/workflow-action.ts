@@ -67,6 +67,13 @@ export const WorkflowActionSpec = Type.Object(
         {
           nodeFieldSelector: Selector(),
           outputParameters: OutputParameters("Values for the outputs of the gate, by name."),
+          requests: Type.Optional(
+            AtomicList(Type.String({ maxLength: 256, pattern: "^name=[^,]+,startTime=[^,]+$" }), {
+              description:
+                "The requests for approval that you have reviewed, each as `name=JOB/STEP,startTime=TIME`. If set, any other gate keeps waiting.",
+              maxItems: 1024,
+            }),
+          ),
         },
         {
           description: "Parameters for the `Resume` action.",

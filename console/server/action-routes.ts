@@ -1,3 +1,4 @@
+import type { Static } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import type { Clock, Random } from "#kube/ports.ts";
@@ -49,7 +50,7 @@ export function addActionRoutes(app: FastifyInstance, callerOf: CallerOf, { cloc
     async (request, reply) => {
       const { client } = await callerOf(request);
       try {
-        const { action: verb, parameters } = request.body;
+        const { action: verb, parameters } = request.body as Static<typeof ActionRequest>;
         const asked = { ...request.params, action: verb, ...(parameters && { parameters }) };
         const { metadata, status } = (await performAction(asked, { client, clock, random })).action;
         return { action: metadata.name, ...(status?.message !== undefined && { message: status.message }) };

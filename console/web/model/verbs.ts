@@ -12,8 +12,6 @@ export interface Verb {
   readonly label: string;
   readonly action: WorkflowActionVerb;
   readonly parameters?: Pick<WorkflowActionSpec, "resume" | "stop" | "retry" | "skip">;
-  /** Identifies the requests for approval that the action would answer. */
-  readonly requests?: string;
   /** The outputs that the user supplies for a skipped job. */
   readonly outputs?: { readonly names: readonly string[]; readonly omitsEmpty: boolean };
   /** Whether the user can choose to keep the finished steps of the failed jobs. */
@@ -32,7 +30,7 @@ const suspend: Verb = {
 const resume: Verb = {
   label: "Resume",
   action: "Resume",
-  meaning: "The run continues, and all waiting gates open with their default values.",
+  meaning: "The run continues, and the gates that are waiting now open with their default values.",
 };
 const stop: Verb = {
   label: "Stop",
@@ -71,12 +69,11 @@ export const parentOf = ({ metadata }: KubeObject): string | undefined =>
 const canRetry = (run: WorkflowRun) =>
   hasEnded(run.status?.phase) && run.status?.jobs !== undefined && parentOf(run) === undefined;
 
-/** Only a Resume without a selector ends a suspension, so the page must notice when the requests change. */
-function waitingRequests({ metadata, status }: WorkflowRun): string {
-  const gates = Object.entries(status?.jobs ?? {}).flatMap(([id, { steps = [] }]) =>
+/** Only a Resume without a selector ends a suspension, so it lists the requests that the page shows. */
+function waitingRequests({ status }: WorkflowRun): string[] {
+  return Object.entries(status?.jobs ?? {}).flatMap(([id, { steps = [] }]) =>
     steps.filter(({ phase }) => phase === "Suspended").map((step) => gateSelector(id, step)),
   );
-  return [metadata.uid, status?.attempt ?? 1, ...gates.sort()].join(" ");
 }
 
 /** Returns the actions that currently apply to a run, most likely first. */
@@ -90,7 +87,11 @@ export function verbsFor(run: WorkflowRun): readonly Verb[] {
   if (hasEnded(phase)) return [];
   if (phase === "Stopping") return [terminate];
   // A run that only waits at a gate is resumed with the gate's form.
-  return [suspended ? { ...resume, requests: waitingRequests(run) } : suspend, stop, terminate];
+  return [
+    suspended ? { ...resume, parameters: { resume: { requests: waitingRequests(run) } } } : suspend,
+    stop,
+    terminate,
+  ];
 }
 
 /** Returns the action that runs one job again. A job of a called Workflow can only run again with the job that called it. */

@@ -11,8 +11,6 @@ export interface ConfirmedAction {
   readonly meaning: string;
   /** Whether the action stops running work. */
   readonly ends?: true;
-  /** Identifies the requests for approval that the action answers. The user cannot confirm after they have changed. */
-  readonly requests?: string;
   readonly asksForReason?: boolean;
   /** Further fields of the dialog's form. */
   readonly fields?: ComponentChildren;
@@ -34,7 +32,6 @@ interface Props {
 export function ConfirmedActions({ actions, subject, onDone, children }: Props) {
   const [chosen, setChosen] = useState<ConfirmedAction>();
   const [result, setResult] = useState<string>();
-  const isOutdated = chosen?.requests !== undefined && !actions.some(({ requests }) => requests === chosen.requests);
   const box = useRef<HTMLDivElement>(null);
   const close = (message?: string) => {
     setChosen(undefined);
@@ -56,20 +53,19 @@ export function ConfirmedActions({ actions, subject, onDone, children }: Props) 
           {action.label}
         </button>
       ))}
-      {chosen !== undefined && <Confirm action={chosen} isOutdated={isOutdated} subject={subject} onClose={close} />}
+      {chosen !== undefined && <Confirm action={chosen} subject={subject} onClose={close} />}
     </div>
   );
 }
 
 interface ConfirmProps {
   readonly action: ConfirmedAction;
-  readonly isOutdated: boolean;
   readonly subject: string;
   /** Called with the result, or with nothing if the user cancelled. */
   readonly onClose: (message?: string) => void;
 }
 
-function Confirm({ action, isOutdated, subject, onClose }: ConfirmProps) {
+function Confirm({ action, subject, onClose }: ConfirmProps) {
   const { label, meaning, ends, asksForReason, fields, preview, perform } = action;
   const dialog = useRef<HTMLDialogElement>(null);
   const result = useRef<string>(undefined);
@@ -89,10 +85,6 @@ function Confirm({ action, isOutdated, subject, onClose }: ConfirmProps) {
   const close = () => dialog.current?.close();
   const submit = async (event: Event) => {
     event.preventDefault();
-    if (isOutdated) {
-      setState({ busy: false, error: "The run has changed. Close this dialog, and review the run again." });
-      return;
-    }
     setState({ busy: true });
     try {
       const outcome = await perform(message, new FormData(event.currentTarget as HTMLFormElement));

@@ -53,6 +53,26 @@ test("an answer that names a request does not apply after the gate has asked aga
   expect(await world.ask("ci", "Resume", select(await currentRequest()))).toMatchObject({ phase: "Succeeded" });
 });
 
+test("a Resume of the run opens only the requests that it lists", async () => {
+  const review = async () => ({
+    resume: { requests: [`name=deploy/approve,startTime=${(await stepOf("deploy"))?.startTime}`] },
+  });
+  await world.run("ci", { deploy: deploy(okByDefault) });
+  const outdated = await review();
+  await world.ask("ci", "Stop");
+  await world.plane.elapse(1);
+  await world.ask("ci", "Retry");
+  expect(await world.ask("ci", "Resume", outdated)).toMatchObject({ reason: "ApprovalDenied" });
+  for (const parameters of [outdated, { resume: { requests: [] } }]) {
+    await world.ask("ci", "Suspend");
+    const { message } = await world.ask("ci", "Resume", parameters);
+    expect(message).toContain("was resumed; gate deploy/approve was not approved");
+    expect(await stepOf("deploy")).toMatchObject({ phase: "Suspended" });
+  }
+  await world.ask("ci", "Resume", await review());
+  expect(await stepOf("deploy")).toMatchObject({ phase: "Succeeded" });
+});
+
 test("a supplied output reaches the steps after the gate", async () => {
   await world.run("ci", { deploy: deploy(ok) });
   const answer = await world.ask("ci", "Resume", select("name=deploy/approve", { ok: "no" }));

@@ -53,6 +53,8 @@ export function whyDenied(
   { metadata, spec }: WorkflowAction,
   authors: readonly string[] | undefined,
 ): string | undefined {
+  if (spec.resume?.requests?.includes(`name=${node.name},startTime=${node.startTime}`) === false)
+    return `gate ${node.name} was not approved: its current request is not in spec.resume.requests; review the run again`;
   if (work.approvers === undefined) return undefined;
   // The creation time counts, so that an outage of the controller neither extends the deadline nor loses an approval.
   const isLate = (parseTime(metadata.creationTimestamp) ?? 0) > (parseTime(deadline) ?? Number.POSITIVE_INFINITY);

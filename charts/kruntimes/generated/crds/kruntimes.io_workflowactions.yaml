@@ -158,6 +158,15 @@ spec:
                       additionalProperties:
                         type: string
                         maxLength: 8192
+                    requests:
+                      description: The requests for approval that you have reviewed, each as `name=JOB/STEP,startTime=TIME`. If set, any other gate keeps waiting.
+                      type: array
+                      maxItems: 1024
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        pattern: ^name=[^,]+,startTime=[^,]+$
+                        maxLength: 256
                 stop:
                   description: Parameters for the `Stop` action.
                   type: object
