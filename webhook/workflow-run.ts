@@ -5,7 +5,7 @@ import { jsonBytes } from "#util/json.ts";
 import { type TemplateFinder, usedBy } from "#workflows/collect-templates.ts";
 import { findingErrors } from "#workflows/compile-workflow.ts";
 import { type FieldError, formatErrors } from "#workflows/field-error.ts";
-import { rejectedGateMessages } from "#workflows/gate-conditions.ts";
+import { gateConditionMessages } from "#workflows/gate-conditions.ts";
 import { inputValues } from "#workflows/inputs.ts";
 import { type Compiled, callOf, type WorkflowPlan } from "#workflows/plan.ts";
 import { stringConditionMessages } from "#workflows/string-conditions.ts";
@@ -43,7 +43,7 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
   return verdictOf(unusedErrors(), [
     ...changedByYaml(object.spec),
     ...stringConditionMessages({ jobs }),
-    ...rejectedGateMessages(jobs),
+    ...gateConditionMessages(jobs),
     ...warnings,
   ]);
 };

@@ -5,7 +5,7 @@ import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import { jsonEqual } from "#util/json.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
 import { importedFrom } from "#workflows/dialects.ts";
-import { rejectedGateMessages } from "#workflows/gate-conditions.ts";
+import { gateConditionMessages } from "#workflows/gate-conditions.ts";
 import { automaticTrigger } from "#workflows/plain/triggers.ts";
 import { scheduleWarnings } from "#workflows/scheduled-run.ts";
 import { stringConditionMessages } from "#workflows/string-conditions.ts";
@@ -37,7 +37,7 @@ export const checkWorkflow: Check<Workflow> = async (request, { lookups }) => {
     [
       ...changedByYaml(spec),
       ...stringConditionMessages(spec),
-      ...rejectedGateMessages(spec.jobs),
+      ...gateConditionMessages(spec.jobs),
       ...scheduleWarnings(spec),
       ...repositoryWarnings(request),
       ...(await usageWarnings(spec, request.namespace, lookups)),

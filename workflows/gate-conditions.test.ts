@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
-import { rejectedGateMessages } from "./gate-conditions.ts";
+import { gateConditionMessages } from "./gate-conditions.ts";
 
 const job = (...steps: StepSpec[]): JobSpec => ({ "runs-on": "bash", steps });
 const gate = { name: "ask", suspend: {} };
 const approved = "steps.ask.outcome == 'success'";
 
 function suggestions(jobs: Record<string, JobSpec>): (string | undefined)[] {
-  return rejectedGateMessages(jobs).map((message) => message.split("write if: ")[1]);
+  return gateConditionMessages(jobs).map((message) => message.split("write if: ")[1]);
 }
 
 test.each<[string, string[], string[]]>([
@@ -34,4 +34,34 @@ test("a job that needs a rejected gate is reported, unless it checks the result"
     right: { ...script, needs: "ask", if: fixed },
   };
   expect(suggestions(jobs)).toEqual([fixed]);
+});
+
+const notRejected = "always() && needs.ask.result != 'failure'";
+const laterJob = (condition: string): JobSpec => ({ ...job({ run: "true" }), needs: "ask", if: condition });
+const optional = { ...job(gate), if: "inputs.review" };
+
+test.each<[string, (condition: string) => Record<string, JobSpec>, string, string]>([
+  ["a job", (each) => ({ ask: job(gate), b: laterJob(each) }), notRejected, "needs.ask.result == 'success'"],
+  ["a job after an optional gate", (each) => ({ ask: optional, b: laterJob(each) }), notRejected, "!cancelled()"],
+  ["a step", (each) => ({ a: job(gate, { run: "true", if: each }) }), "always() && !failure()", approved],
+  [
+    "a step of a later job",
+    (each) => ({ ask: optional, b: { ...laterJob("always()"), steps: [{ run: "true", if: each }] } }),
+    "needs.ask.result != 'failure'",
+    "run.reason == ''",
+  ],
+])("%s that runs after a Stop is reported, with a condition that removes the warning", (_, jobsWith, wrong, check) => {
+  const right = `${wrong} && ${check}`;
+  expect(suggestions(jobsWith(wrong))).toEqual([right]);
+  expect(suggestions(jobsWith(right))).toEqual([]);
+});
+
+test.each([
+  "always()",
+  "always() && needs.deploy.result != 'skipped'",
+  "cancelled() || needs.deploy.result == 'failure'",
+  "!failure() && needs.deploy.result == 'success'",
+])("a job with %s after approved work is not reported", (condition) => {
+  const last = { ...laterJob(condition), needs: "deploy" };
+  expect(suggestions({ ask: job(gate), deploy: laterJob("true"), last })).toEqual([]);
 });

@@ -22,6 +22,23 @@ test.each([
   ["always() && !contains(needs.*.result, 'failure')", true],
   ["!failure() && !cancelled()", false],
   ["always()", false],
+  ["always() && 'FAILURE' != jobs['approve'].result", true],
+  ["always() && !(needs.approve.result == 'failure')", true],
+  ["failure() == false", true],
+  ["success() || cancelled()", true],
+  ["!failure() && (!cancelled() || inputs.urgent)", true],
+  ["!failure() && inputs.note != '!cancelled()'", true],
+  ["!failure() && needs.approve.result != 'cancelled'", true],
+  [`always() && contains(fromJSON('["success", "skipped"]'), needs.approve.result)`, true],
+  ["always() && !contains(toJSON(needs), 'failure')", true],
+  ["always() && (", true],
+  ["!(cancelled() || failure())", false],
+  ["!failure() && needs.approve.result == 'success' && (inputs.a || inputs.b)", false],
+  ["always() && inputs.mode != 'failure'", false],
+  ["cancelled()", false],
+  ["(failure() || cancelled()) && inputs.notify", false],
+  ["always() && needs.approve.result != 'success'", false],
+  ["always() && run.reason != ''", false],
 ])("a Retry and a Stop can undo a rejection before a job with %s: %s", (condition, expected) => {
   const deploy = { ...work, needs: "approve", if: condition };
   expect(switchesOf({ approve, deploy }).canChangeWithoutInputs).toBe(expected);
@@ -29,14 +46,40 @@ test.each([
 
 test("a job that reports failures is not a switch", () => {
   const notify = { ...work, needs: "approve", if: "always() && contains(needs.*.result, 'failure')" };
-  expect(switchesOf({ approve, notify }).usesInput("version")).toBe(false);
+  const report = { ...notify, if: "always() && run.reason != ''" };
+  expect(switchesOf({ approve, notify, report }).usesInput("version")).toBe(false);
 });
 
 test.each([
   [{ run: 'print(job["id"])' }, false],
   [{ run: "echo ${{ job['attempt'] }}" }, true],
+  [{ run: "echo ${{ (run).attempt }}" }, true],
+  [{ run: "echo ${{ 'run.attempt' }} ${{ run['name'] }}" }, false],
   [{ run: "true", if: "run.attempt == 1" }, true],
 ])("the step %j uses the attempt number: %s", (step, expected) => {
   const jobs = { plan: { steps: [step] }, approve: { ...approve, needs: "plan", if: "needs.plan.outputs.ask" } };
   expect(switchesOf(jobs).canChangeWithoutInputs).toBe(expected);
+});
+
+test.each([
+  ["!(success())", true],
+  ["!!failure()", true],
+  ["always() && job.status == 'failure'", true],
+  ["! failure()", false],
+  ["inputs.note == 'failure()'", false],
+])("any input can switch off a gate with %s: %s", (condition, expected) => {
+  const steps = [{ run: "true" }, { ...approve.steps?.[0], if: condition }];
+  expect(switchesOf({ a: { steps } }).usesInput("version")).toBe(expected);
+});
+
+test("a negated check of results is a switch", () => {
+  const condition = "!cancelled() && !(needs.approve.result == 'failure' && needs.risky.result == 'success')";
+  const deploy = { ...work, needs: ["approve", "risky"], if: condition };
+  expect(switchesOf({ approve, risky: work, deploy }).usesInput("version")).toBe(true);
+});
+
+test.each(["needs.approve.result", "env.ANSWER"])("a Stop passes a later job's step that checks %s", (result) => {
+  const steps = [{ run: "true", if: `${result} != 'failure'` }];
+  const deploy = { needs: "approve", if: "always()", env: { ANSWER: "${{ needs.approve.result }}" }, steps };
+  expect(switchesOf({ approve, deploy }).canChangeWithoutInputs).toBe(true);
 });

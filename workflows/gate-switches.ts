@@ -2,13 +2,26 @@
  * Finds out whether a Retry could switch off a gate with approvers. A *switch* is a value that decides whether the gate asks, or
  * whether later work runs without its approval.
  */
+
+import type { Expr } from "@actions/expressions";
+import { Binary } from "@actions/expressions/ast";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { splitTemplate } from "./expressions/template.ts";
+import {
+  canBecomeTrue,
+  literalText,
+  parseCondition,
+  parseTemplate,
+  requirementsOf,
+  type Situation,
+  searchedResult,
+} from "./expressions/partial.ts";
+import { childrenOf, constantPath } from "./expressions/usage.ts";
 import { ancestorsOf, buildGraph } from "./graph.ts";
-import { all, inputsReadBy, objectsIn, valuesOf } from "./input-flow.ts";
+import { objectsIn, sourcesOf, valuesOf } from "./input-flow.ts";
 import { plainJobs } from "./plain/jobs.ts";
 import type { Snapshot } from "./snapshot.ts";
+import { gatesPassedByStop, hasStatusFunction, isTooLargeToCheck } from "./stopped-gates.ts";
 
 export interface GateSwitches {
   /** Whether an input reaches a switch. Any input can reach the outputs of a step or a job. */
@@ -21,7 +34,7 @@ export interface GateSwitches {
 export function gateSwitches(root: WorkflowSpec, snapshot: Snapshot): GateSwitches {
   /** An entry is undefined if the Workflow has no gate with approvers, at any depth. */
   const known = new Map<WorkflowSpec, GateSwitches | undefined>();
-  const everything = [root, snapshot.workflows, snapshot.actions];
+  const everything = [root, ...[...snapshot.workflows, ...snapshot.actions].map(({ spec }) => spec)];
 
   function calledBy({ uses }: JobSpec): GateSwitches | undefined {
     const called = snapshot.workflows.find(({ name }) => name === uses);
@@ -33,17 +46,19 @@ export function gateSwitches(root: WorkflowSpec, snapshot: Snapshot): GateSwitch
     known.set(spec, undefined);
     const gated = Object.entries(spec.jobs).filter(([, job]) => job.steps?.some(hasApprovers) || calledBy(job));
     if (gated.length === 0) return undefined;
+    const gatedIds = new Set(gated.map(([id]) => id));
     const switches = [
       ...gated.flatMap(([, job]) => switchesInJob(job, calledBy(job))),
-      ...switchesAround(new Set(gated.map(([id]) => id)), spec, spec !== root),
+      ...switchesAround(gatedIds, spec, spec !== root),
     ];
-    const inputs = new Set(inputsReadBy(switches, objectsIn(spec)));
+    const sources = sourcesOf(switches, objectsIn(spec), referencesIn);
+    const usesAnyInput = sources.some(canContainAnyInput);
     const result = {
-      usesInput: (name: string) => inputs.has(all) || inputs.has(name.toLowerCase()),
+      usesInput: (name: string) => usesAnyInput || sources.includes(`inputs.${name.toLowerCase()}`),
       canChangeWithoutInputs:
-        mentionsAttempt(inputs.has(all) ? everything : withVariables(switches, spec)) ||
-        (inputs.has(all) && objectsIn(everything).some(isOpenQuestion)) ||
-        gated.some(([id]) => isPassedByStop(id, spec)) ||
+        (usesAnyInput ? referencesIn(everything) : sources).some(canContainAttempt) ||
+        (usesAnyInput && objectsIn(everything).some(isOpenQuestion)) ||
+        isPassedByStop(gatedIds, spec) ||
         gated.some(([, job]) => calledBy(job)?.canChangeWithoutInputs),
     };
     known.set(spec, result);
@@ -53,86 +68,103 @@ export function gateSwitches(root: WorkflowSpec, snapshot: Snapshot): GateSwitch
   return analyze(root) ?? { usesInput: () => false, canChangeWithoutInputs: false };
 }
 
-const hasApprovers = ({ suspend }: StepSpec): boolean => suspend?.approvers !== undefined;
+const hasApprovers = ({ suspend }: Pick<StepSpec, "suspend">): boolean => suspend?.approvers !== undefined;
 
 const isOpenQuestion = (step: StepSpec): boolean => step.suspend?.outputs !== undefined && !hasApprovers(step);
 
-const mentionsAttempt = (value: unknown): boolean =>
-  /\b(run|job)\s*(\.\s*(attempt|\*)|\[)|json\(\s*(run|job)\s*\)/i.test(expressionsIn(value).join("\n"));
+const canContainAttempt = (reference: string): boolean =>
+  ["run", "run.attempt", "job", "job.attempt", "github", "github.run_attempt"].includes(reference);
 
-/** Leaves out the text around expressions, such as `job["id"]` in a Python script. */
-function expressionsIn(value: unknown, key = ""): string[] {
-  if (typeof value !== "string")
-    return Object.entries(value ?? {}).flatMap(([name, each]) => expressionsIn(each, name));
-  const split = splitTemplate(value);
+/** A step can compute its outputs and its result from any input. */
+function canContainAnyInput(reference: string): boolean {
+  const [context = "", name] = reference.split(".");
+  if (name === undefined || ["run.reason", "run.message", "job.status"].includes(reference)) return true;
+  return !["inputs", "run", "job", "secrets"].includes(context);
+}
+
+/** Returns what the expressions in a value read, such as `inputs.ref`. */
+function referencesIn(value: unknown, key = ""): string[] {
+  if (typeof value !== "string") return Object.entries(value ?? {}).flatMap(([name, each]) => referencesIn(each, name));
   const isCondition = key === "if" || key === "continue-on-error";
-  return split.ok && !isCondition ? split.spans.map(({ source }) => source) : [value];
+  return (isCondition ? [parseCondition(value)] : parseTemplate(value)).flatMap((tree) => referencesOf(tree));
 }
 
-/** Whether later work respects a rejection, but runs as cleanup if a Stop cancels the gate in the next attempt. */
-function isPassedByStop(gate: string, spec: WorkflowSpec): boolean {
-  const { graph } = buildGraph(plainJobs(spec), "");
-  const { steps = [] } = spec.jobs[gate] ?? {};
-  const laterJobs = Object.entries(spec.jobs).filter(([id]) => ancestorsOf(id, graph).includes(gate));
-  const later = [...steps.slice(steps.findIndex(hasApprovers) + 1), ...laterJobs.map(([, job]) => job)];
-  return later.filter(hasStatusFunction).some((each) => {
-    const text = asTemplate(each).replace(/\s/g, "").toLowerCase();
-    const excludesFailure = /!\(?failure\(\)|!='failure'|!contains\([^)]*'failure'/.test(text);
-    const excludesStop =
-      /!cancelled\(\)|!='cancelled'|!contains\([^)]*'cancelled'|!\(failure\(\)\|\|cancelled\(\)/.test(text);
-    const needsApproval = !text.includes("||") && text.includes(`needs.${gate.toLowerCase()}.result=='success'`);
-    return excludesFailure && !excludesStop && !needsApproval;
-  });
+/** A computed member leaves only the context. An invalid expression counts as reading every input and the attempt. */
+function referencesOf(tree: Expr | undefined, isIgnored?: (tree: Expr) => boolean): string[] {
+  if (tree === undefined) return ["inputs", "run"];
+  if (isIgnored?.(tree)) return [];
+  const path = constantPath(tree);
+  return path ? [path.slice(0, 2).join(".")] : childrenOf(tree).flatMap((each) => referencesOf(each, isIgnored));
 }
 
-const withVariables = (switches: unknown, spec: WorkflowSpec): unknown =>
-  /\benv\b/i.test(JSON.stringify(switches)) ? [switches, objectsIn(spec).map(({ env }) => env)] : switches;
+/** Whether a Stop in the next attempt could start the work that a rejection has prevented. */
+function isPassedByStop(gated: ReadonlySet<string>, spec: WorkflowSpec): boolean {
+  const jobs = plainJobs(spec);
+  return isTooLargeToCheck(jobs, gated) || !gatesPassedByStop(jobs, gated, hasApprovers).next().done;
+}
 
-function switchesInJob(job: JobSpec, called: GateSwitches | undefined): unknown[] {
+function switchesInJob(job: JobSpec, called: GateSwitches | undefined): string[] {
   const { steps = [] } = job;
+  const own = [job, ...steps.filter(hasApprovers)];
   const laterSteps = steps.slice(steps.findIndex(hasApprovers) + 1);
   return [
-    ...[job, ...steps.filter(hasApprovers)].flatMap((each) => [ownCondition(each), each["continue-on-error"]]),
-    job.strategy?.matrix,
-    ...valuesOf(job.with, (name) => called?.usesInput(name) === true),
-    ...laterSteps.filter(hasStatusFunction).map(laterCondition),
+    ...own.flatMap(ownCondition),
+    ...own.flatMap((each) => referencesOf(parseCondition(each["continue-on-error"]))),
+    ...referencesIn(job.strategy?.matrix),
+    ...referencesIn(valuesOf(job.with, (name) => called?.usesInput(name) === true)),
+    ...laterSteps.filter(hasStatusFunction).flatMap(laterCondition),
   ];
 }
 
 /** Some later jobs can run although a gate has not opened. The condition of an earlier job can then skip the gate alone. */
-function switchesAround(gated: ReadonlySet<string>, spec: WorkflowSpec, isCalled: boolean): unknown[] {
+function switchesAround(gated: ReadonlySet<string>, spec: WorkflowSpec, isCalled: boolean): string[] {
   const { graph } = buildGraph(plainJobs(spec), "");
-  const switches: unknown[] = [];
+  const switches: string[] = [];
   // A called run succeeds if its gate is skipped, and its caller then continues.
   const bypassed = new Set<string>(isCalled ? gated : []);
   for (const [id, job] of Object.entries(spec.jobs)) {
     const gates = ancestorsOf(id, graph).filter(
       (other) => gated.has(other) && (hasStatusFunction(job) || spec.jobs[other]?.["continue-on-error"]),
     );
-    if (gates.length > 0) switches.push(...[job, ...(job.steps ?? [])].map(laterCondition));
+    if (gates.length > 0) switches.push(...[job, ...(job.steps ?? [])].flatMap(laterCondition));
     for (const gate of gates) bypassed.add(gate);
   }
   const earlier = new Set([...bypassed].flatMap((id) => ancestorsOf(id, graph)));
-  return [...switches, ...[...earlier].map((id) => ownCondition(spec.jobs[id] ?? {}))];
+  return [...switches, ...[...earlier].flatMap((id) => ownCondition(spec.jobs[id] ?? {}))];
 }
 
 type Conditional = Pick<JobSpec, "if">;
 
-const hasStatusFunction = (each: Conditional): boolean =>
-  /\b(success|failure|cancelled|always)\s*\(/i.test(`${each.if}`);
-
-const asTemplate = ({ if: condition = true }: Conditional): string =>
-  `${condition}`.includes("${{") ? `${condition}` : `\${{ ${condition} }}`;
+const afterSuccess: Situation = { status: { success: true, failure: false, cancelled: false } };
+const afterFailure: Situation = { status: { success: false, failure: true, cancelled: false } };
 
 /** A gate that asks only after a failure depends on what the earlier steps compute. */
-const ownCondition = (each: Conditional): string =>
-  asTemplate(each).replace(/(?<!!)\bfailure\s*\(\s*\)|!\s*success\s*\(\s*\)/gi, "steps");
+function ownCondition(each: Conditional): string[] {
+  const tree = parseCondition(each.if);
+  const needsFailure = tree !== undefined && canBecomeTrue(tree, afterSuccess, afterFailure);
+  return [...referencesOf(tree), ...(needsFailure ? ["steps"] : [])];
+}
 
-/** Later work usually checks results in order to respect the gate, or to report a failure. Only `||` offers another way in. */
-function laterCondition(each: Conditional): string {
-  // A check of all results is equivalent to a status function.
-  const text = asTemplate(each).replace(/\bcontains\(\s*needs\.\*\.result\s*,\s*'(failure|cancelled)'\s*\)/gi, "true");
-  return text.includes("||")
-    ? text
-    : text.replace(/\b(needs|jobs|steps)\.[\w-]+\.(result|outcome|conclusion)\s*==\s*'(success|failure)'/gi, "true");
+/** Later work usually requires a result in order to respect the gate, or to report a failure. That opens no other way in. */
+function laterCondition(each: Conditional): string[] {
+  const tree = parseCondition(each.if);
+  if (tree === undefined) return referencesOf(tree);
+  return requirementsOf(tree)
+    .filter((requirement) => !isResultCheck(requirement))
+    .flatMap((requirement) => referencesOf(requirement, actsAsStatusFunction));
+}
+
+const actsAsStatusFunction = (tree: Expr): boolean =>
+  ["failure", "cancelled"].includes(searchedResult(tree) ?? "") ||
+  ["job.status", "run.reason"].includes(constantPath(tree)?.join(".") ?? "");
+
+function isResultCheck(tree: Expr): boolean {
+  if (!(tree instanceof Binary) || tree.operator.lexeme !== "==") return false;
+  const sides = [tree.left, tree.right];
+  return sides.some(isResult) && sides.some((side) => ["success", "failure"].includes(literalText(side) ?? ""));
+}
+
+function isResult(tree: Expr): boolean {
+  const [context = "", , field = ""] = constantPath(tree) ?? [];
+  return ["needs", "jobs", "steps"].includes(context) && ["result", "outcome", "conclusion"].includes(field);
 }

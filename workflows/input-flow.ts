@@ -9,23 +9,32 @@ export type Node = Readonly<Record<string, unknown>>;
 
 /** Follows variables and matrix values back to the inputs. */
 export function inputsReadBy(values: readonly unknown[], nodes: readonly Node[]): string[] {
-  const inputs: string[] = [];
-  const references = new Set(referencesIn(values));
+  return sourcesOf(referencesIn(values), nodes, referencesIn).map((reference) => {
+    const [context, name = all] = reference.split(".");
+    if (context === "inputs") return name;
+    // Otherwise, a step computes the value, and can use any input.
+    return (context === "github" || context === "vars") && name !== all ? `${context}_${name}` : all;
+  });
+}
+
+/** Replaces each reference to a variable or a matrix value with the references that `read` finds in its definitions. */
+export function sourcesOf(
+  start: readonly string[],
+  nodes: readonly Node[],
+  read: (value: unknown) => string[],
+): string[] {
+  const sources: string[] = [];
+  const references = new Set(start);
   for (const reference of references) {
     const [context = "", name = all] = reference.split(".");
-    if (context === "inputs") inputs.push(name);
-    else if (context === "github" || context === "vars") inputs.push(name === all ? all : `${context}_${name}`);
-    else {
-      const maps = nodes.flatMap(({ env, matrix }) =>
-        context === "env" ? [env] : context === "matrix" ? [matrix, Object(matrix).include].flat() : [],
-      );
-      const definitions = maps.flatMap((map) => valuesOf(map, (key) => name === all || key === name));
-      // A step computes the value, and can use any input.
-      if (definitions.length === 0) inputs.push(all);
-      for (const next of referencesIn(definitions)) references.add(next);
-    }
+    const maps = nodes.flatMap(({ env, matrix }) =>
+      context === "env" ? [env] : context === "matrix" ? [matrix, Object(matrix).include].flat() : [],
+    );
+    const definitions = maps.flatMap((map) => valuesOf(map, (key) => name === all || key === name));
+    if (definitions.length === 0) sources.push(reference);
+    for (const next of read(definitions)) references.add(next);
   }
-  return inputs;
+  return sources;
 }
 
 /** Returns what the expressions in a value read, such as `inputs.ref`. A computed member leaves only the context. */

@@ -5,14 +5,8 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { isObject } from "#util/json.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
-import {
-  asksStatus,
-  conditionSource,
-  evaluateIf,
-  expressionsIn,
-  parseSource,
-  usageOf,
-} from "#workflows/github/expression.ts";
+import { asksStatus, usageOf } from "#workflows/expressions/usage.ts";
+import { conditionSource, evaluateIf, expressionsIn, parseSource } from "#workflows/github/expression.ts";
 import { callArguments } from "#workflows/github/plan/call.ts";
 import { isKnownEarly, mayHold } from "#workflows/github/plan/early.ts";
 import { excludedByFilter, noMachine, placementOf } from "#workflows/github/plan/placement.ts";

@@ -8,7 +8,7 @@ import { isAlreadyExists } from "#kube/transport.ts";
 import { templatesOf } from "#workflows/collect-templates.ts";
 import { compileWorkflow, workflowErrors } from "#workflows/compile-workflow.ts";
 import type { FieldError } from "#workflows/field-error.ts";
-import { rejectedGateWarnings } from "#workflows/gate-conditions.ts";
+import { gateConditionWarnings } from "#workflows/gate-conditions.ts";
 import type { Where } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { stringConditionWarnings } from "#workflows/string-conditions.ts";
@@ -100,7 +100,7 @@ function doubtful(manifest: Manifest, all: readonly Manifest[]): FieldError[] {
   const languageOf = (name: string) => where.languageOf?.(name) ?? (isBuiltInRuntime(name) ? name : undefined);
   const likely = workflowErrors(spec, where).length === 0 ? workflowErrors(spec, { ...where, languageOf }) : [];
   const unquoted = compiled.ok ? unquotedWarnings(compiled.plan, where) : [];
-  return [...likely, ...stringConditionWarnings(spec), ...rejectedGateWarnings(jobs), ...unquoted];
+  return [...likely, ...stringConditionWarnings(spec), ...gateConditionWarnings(jobs), ...unquoted];
 }
 
 function whereIn(all: readonly Manifest[], namespace: string | undefined): Where {

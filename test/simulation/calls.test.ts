@@ -1,6 +1,6 @@
 /** Jobs that call a Workflow, with all components in virtual time. */
 import { expect, test } from "vitest";
-import { workflowRuns, workflows } from "#api/resources.ts";
+import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { calmWorld } from "./calm-world.ts";
 import { namespace } from "./world.ts";
 
@@ -15,4 +15,19 @@ test("a calling job does not appear to start before its dependency has ended", a
   const { first, call } = calm.world.object(workflowRuns, "outer")?.status?.jobs ?? {};
   expect(call?.phase).toBe("Succeeded");
   expect(Date.parse(call?.startTime ?? "")).toBeGreaterThanOrEqual(Date.parse(first?.completionTime ?? ""));
+});
+
+test("the guarantees let a called run keep its steps after cleanup if the Retry sets ignoreCleanup", async () => {
+  using calm = await calmWorld({}, 10);
+  const { user } = calm.world;
+  const work = { "runs-on": "bash", steps: [{ run: "sim lasts 10" }, { run: "sim exits 3" }] };
+  const report = { "runs-on": "bash", needs: ["work"], if: "failure()", steps: [{ run: "sim lasts 10" }] };
+  await user.of(workflows).create({ metadata: { name: "inner", namespace }, spec: { jobs: { work, report } } });
+  const metadata = { name: "outer", namespace };
+  await user.of(workflowRuns).create({ metadata, spec: { jobs: { call: { uses: "inner" } } } });
+  await calm.elapse(10_000);
+  const retry = { fromFailedStep: true, ignoreCleanup: true };
+  await user.of(workflowActions).create({ metadata, spec: { workflowRef: { name: "outer" }, action: "Retry", retry } });
+  await calm.elapse(10_000);
+  expect(calm.world.object(workflowActions, "outer")?.status?.message).toContain("continues from call/work/");
 });

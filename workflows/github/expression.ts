@@ -1,24 +1,16 @@
 /** Expressions with GitHub's semantics: a missing value is null. The controller, the linter and the step runner share this code. */
 import { data, Evaluator, type Expr, Lexer, Parser } from "@actions/expressions";
-import {
-  Binary,
-  ContextAccess,
-  FunctionCall,
-  Grouping,
-  IndexAccess,
-  Literal,
-  Logical,
-  Unary,
-} from "@actions/expressions/ast";
+import type { Binary, ContextAccess, FunctionCall } from "@actions/expressions/ast";
 import type { FunctionDefinition } from "@actions/expressions/funcs/info";
 import { TokenType } from "@actions/expressions/lexer";
 import { truthy } from "@actions/expressions/result";
 import { errorMessage } from "#util/error-message.ts";
 import { fromData, toData } from "../expressions/data.ts";
 import { isEqual } from "../expressions/equal.ts";
-import { functions, isStatusFunction, type Progress, withStatus } from "../expressions/functions.ts";
+import { functions, type Progress, withStatus } from "../expressions/functions.ts";
 import { limits } from "../expressions/limits.ts";
 import { type Span, splitTemplate } from "../expressions/template.ts";
+import { asksStatus } from "../expressions/usage.ts";
 import type { Json, Scalar } from "../runner-protocol.ts";
 
 /** An expression is invalid, or its evaluation failed. The message quotes the expression. */
@@ -149,44 +141,10 @@ export function evaluateIf(condition: Scalar | undefined, scope: EvaluationScope
   return truthy(evaluateSource(source, scope));
 }
 
-/** Returns whether an expression calls `success`, `failure`, `always` or `cancelled`. */
-export const asksStatus = (tree: Expr): boolean => usageOf(tree).functions.some(isStatusFunction);
-
-/** What an expression reads. All names are in lower case. */
-export interface Usage {
-  /** The context and the constant keys after it. For example, `a.b[c.d].e` reads `a.b` and `c.d`. */
-  readonly paths: readonly (readonly string[])[];
-  readonly functions: readonly string[];
-}
-
-export function usageOf(tree: Expr): Usage {
-  const path = constantPath(tree);
-  if (path !== undefined) return { paths: [path], functions: [] };
-  const inner = childrenOf(tree).map(usageOf);
-  const own = tree instanceof FunctionCall ? [tree.functionName.lexeme.toLowerCase()] : [];
-  return { paths: inner.flatMap((one) => one.paths), functions: [...own, ...inner.flatMap((one) => one.functions)] };
-}
-
 /** Parses the expressions in all keys and strings of a value. */
 export function expressionsIn(value: unknown): Expr[] {
   if (typeof value === "string") return isInsert(value) ? [] : spansOf(value).map(({ source }) => parseSource(source));
   return typeof value === "object" && value !== null ? Object.entries(value).flat().flatMap(expressionsIn) : [];
-}
-
-/** Returns the lowercase path of an expression such as `a.b['c']`, or undefined for any other expression. */
-export function constantPath(tree: Expr): string[] | undefined {
-  if (tree instanceof ContextAccess) return [tree.name.lexeme.toLowerCase()];
-  if (!(tree instanceof IndexAccess && tree.index instanceof Literal)) return undefined;
-  const parent = constantPath(tree.expr);
-  return parent && [...parent, tree.index.literal.coerceString().toLowerCase()];
-}
-
-export function childrenOf(tree: Expr): readonly Expr[] {
-  if (tree instanceof IndexAccess) return [tree.expr, tree.index];
-  if (tree instanceof FunctionCall || tree instanceof Logical) return tree.args;
-  if (tree instanceof Binary) return [tree.left, tree.right];
-  if (tree instanceof Grouping) return [tree.group];
-  return tree instanceof Unary ? [tree.expr] : [];
 }
 
 function functionsOf({ progress = succeeded, hashFiles }: EvaluationScope): Map<string, FunctionDefinition> {

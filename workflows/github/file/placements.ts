@@ -1,8 +1,9 @@
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { isObject } from "#util/json.ts";
+import { usageOf } from "../../expressions/usage.ts";
 import { under } from "../../field-error.ts";
 import { expandMatrix } from "../../matrix.ts";
-import { expressionsIn, usageOf } from "../expression.ts";
+import { expressionsIn } from "../expression.ts";
 import { evaluateEarly } from "../plan/early.ts";
 import { excludedByFilter, noMachine, placementOf } from "../plan/placement.ts";
 import { type GithubJob, type Problem, warning } from "./model.ts";

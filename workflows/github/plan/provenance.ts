@@ -4,9 +4,10 @@ import type { Expr } from "@actions/expressions";
 import { Binary, FunctionCall, Grouping, Literal, Logical, Unary } from "@actions/expressions/ast";
 import { isObject } from "#util/json.ts";
 import { isOr } from "../../expressions/resolve.ts";
+import { constantPath } from "../../expressions/usage.ts";
 import type { JobPlan } from "../../plan.ts";
 import type { StepRequest } from "../../runner-protocol.ts";
-import { constantPath, expressionsIn } from "../expression.ts";
+import { expressionsIn } from "../expression.ts";
 
 type Written = StepRequest["literal"];
 

@@ -5,8 +5,9 @@ import type { GithubCaller } from "#api/kinds/github.ts";
 import type { EnvVar } from "#api/kinds/run.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import { secretNamedBy } from "../../expressions/secrets.ts";
+import { childrenOf, constantPath } from "../../expressions/usage.ts";
 import type { JsonObject, SecretSource, SecretSources } from "../../runner-protocol.ts";
-import { childrenOf, constantPath, type EvaluationScope, evaluateTree, expressionsIn } from "../expression.ts";
+import { type EvaluationScope, evaluateTree, expressionsIn } from "../expression.ts";
 import { isKnownEarly } from "./early.ts";
 
 export const githubToken = "GITHUB_TOKEN";

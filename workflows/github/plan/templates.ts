@@ -3,16 +3,10 @@ import type { Expr } from "@actions/expressions";
 import type { Condition, Expression, Template } from "../../expressions/compile.ts";
 import { isTruthy } from "../../expressions/evaluate.ts";
 import type { Span } from "../../expressions/template.ts";
+import { asksStatus } from "../../expressions/usage.ts";
 import type { Flag } from "../../plan.ts";
 import type { Scalar } from "../../runner-protocol.ts";
-import {
-  asksStatus,
-  conditionSource,
-  type EvaluationScope,
-  evaluateTree,
-  parseSource,
-  spansOf,
-} from "../expression.ts";
+import { conditionSource, type EvaluationScope, evaluateTree, parseSource, spansOf } from "../expression.ts";
 
 const isTrue = (tree: Expr, scope: EvaluationScope): boolean => isTruthy(evaluateTree(tree, scope));
 

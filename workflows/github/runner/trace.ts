@@ -4,9 +4,9 @@ import { ContextAccess, FunctionCall, Grouping, IndexAccess, Literal, Logical, S
 import { TokenType } from "@actions/expressions/lexer";
 import { truthy } from "@actions/expressions/result";
 import { limits } from "../../expressions/limits.ts";
+import { childrenOf } from "../../expressions/usage.ts";
 import type { Mapping, Scalar } from "../../runner-protocol.ts";
 import {
-  childrenOf,
   type EvaluationScope,
   evaluateJson,
   evaluateSource,
