@@ -5,6 +5,7 @@
 import { tryOrUndefined } from "#util/fallback.ts";
 import type { PersistentWorkspace, PersistentWorkspaceStatus } from "./kinds/persistent-workspace.ts";
 import { annotations } from "./labels.ts";
+import type { KubeObject } from "./meta.ts";
 import { archivePattern } from "./workspace-archive.ts";
 
 /** A report without `error` is a success. */
@@ -39,6 +40,14 @@ export function savedArchive(workspace: PersistentWorkspace): string | undefined
   const isUnchanged = status?.phase === "Lost" && pendingRestore(workspace) !== undefined;
   return isUnchanged ? spec.restoreFrom?.archive : status?.save?.archive;
 }
+
+/** Whether the workspace's latest files are in the store, or have yet to be restored from it. */
+export const dependsOnStore = (workspace: PersistentWorkspace): boolean =>
+  workspace.status?.save?.archive !== undefined || pendingRestore(workspace) !== undefined;
+
+/** Whether the Pod saves its workspaces after its Runtime has been deleted. */
+export const savesWithoutRuntime = (pod: KubeObject): boolean =>
+  pod.metadata.annotations?.[annotations.savesWorkspaces] === "true";
 
 /** Returns the agent's report on a request. Users can write annotations too, so an archive of another workspace is ignored. */
 export function reportOn(workspace: PersistentWorkspace, request: string | undefined): TransferReport | undefined {

@@ -22,6 +22,7 @@ import { isIgnoredAfterRestore } from "#api/restored.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
+import { dependsOnStore } from "#api/workspace-save.ts";
 import type { Archive } from "#archive/port.ts";
 import { leases, type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
@@ -67,6 +68,12 @@ const inNamespace = (object: KubeObject, name: string | undefined): string[] =>
 export const groupsOf = (run: WorkflowRun): string[] => [
   ...new Set(run.status?.concurrency?.flatMap(({ group }) => inNamespace(run, group))),
 ];
+
+/** Returns the IDs of the jobs whose files are only in an artifact store. */
+export function savedJobsOf(run: WorkflowRun | undefined): string[] {
+  const jobs = run?.status?.jobs ?? {};
+  return Object.keys(jobs).filter((id) => jobs[id]?.savedFiles !== undefined);
+}
 
 const groupsUntil = (hasFinished: boolean, object: KubeObject): string[] =>
   hasFinished || object.metadata.deletionTimestamp !== undefined
@@ -141,6 +148,7 @@ export function createInformers(deps: ControllerDeps) {
         pod: (workspace) => inNamespace(workspace, workspace.status?.boundPod),
         owner: controllerOf,
         runtime: (workspace) => inNamespace(workspace, workspace.spec.runtime),
+        savedIn: (workspace) => (dependsOnStore(workspace) ? inNamespace(workspace, workspace.spec.runtime) : []),
         executesIn: executionGroups.workspace,
         needsPod: (workspace) => (needsPod(workspace) ? inNamespace(workspace, workspace.spec.runtime) : []),
       },
@@ -151,6 +159,7 @@ export function createInformers(deps: ControllerDeps) {
         owner: controllerOf,
         workflow: (run) => inNamespace(run, run.spec.workflowRef?.name),
         group: groupsOf,
+        hasSavedJob: (run) => (savedJobsOf(run).length > 0 ? namespace(run) : []),
         waitsForGroup: (run) =>
           run.status?.concurrency?.some(({ phase }) => phase === "Pending") ? namespace(run) : [],
         executesIn: executionGroups.workflowRun,

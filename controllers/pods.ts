@@ -1,5 +1,6 @@
 import { annotations, labels } from "#api/labels.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
+import { disruptionOf } from "#kube/pod-disruption.ts";
 
 /** Pod predicates that several controllers share. */
 
@@ -38,26 +39,8 @@ export const isIsolated = ({ metadata }: Pick<Pod, "metadata">): boolean =>
 export const reservationOf = (set: ReplicaSet | undefined): string | undefined =>
   set?.metadata.annotations?.[annotations.reservedFor];
 
-/** Returns why Kubernetes is removing a Pod that nobody asked to delete (the Pod condition DisruptionTarget). */
-const disruptionOf = (pod: Pod): string | undefined => {
-  const disruption = conditionOf(pod.status?.conditions, "DisruptionTarget");
-  return disruption?.status === "True" ? disruption.reason : undefined;
-};
-
 /** Whether the Pod was or is being removed because its node was lost. */
 export const isTainted = (pod: Pod): boolean => disruptionOf(pod) === "DeletionByTaintManager";
-
-const evictions: ReadonlySet<string | undefined> = new Set([
-  "EvictionByEvictionAPI", // kubectl drain, an autoscaler
-  "TerminationByKubelet", // node pressure, or a volume over its limit
-  "PreemptionByScheduler",
-]);
-
-/**
- * Whether the Pod was evicted. The kubelet loses the reason `Evicted` if the containers exit before it writes the
- * status, but the condition may remain.
- */
-export const isEvicted = (pod: Pod): boolean => pod.status?.reason === "Evicted" || evictions.has(disruptionOf(pod));
 
 /** Explains why a Pod has ended. The condition keeps the cause of an eviction even if the kubelet loses its own message. */
 export const describeEnd = ({ status }: Pod): string =>

@@ -11,6 +11,7 @@ import { checkRestored } from "./restored.ts";
 import { checkRuntime } from "./run-runtime.ts";
 import { checkRestore, checkSave } from "./saved-workspace.ts";
 import { checkSnapshot } from "./session-snapshot.ts";
+import { checkStoreChange } from "./store-change.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 import { checkWorkflowAction } from "./workflow-action.ts";
 import { checkWorkflowRun } from "./workflow-run.ts";
@@ -20,6 +21,7 @@ import { checkWorkspace } from "./workspace-permission.ts";
 /** The kinds that need more than the rules in `api/validation/`. Immutable references are checked only on creation. */
 const checks: Partial<Record<Kind, Check<never>>> = {
   Run: onCreate(checkWorkspace, checkSnapshot, checkRuntime, checkNameClash),
+  Runtime: checkStoreChange,
   Function: checkFunction,
   Batch: onCreate(checkBatch),
   PersistentWorkspace: (request: Review<never>, deps) =>

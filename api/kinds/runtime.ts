@@ -497,6 +497,19 @@ export const RuntimeSpec = Type.Object(
 );
 export type RuntimeSpec = Static<typeof RuntimeSpec>;
 
+export const maxSavedWorkNames = 10;
+
+const SavedWork = Type.Object(
+  {
+    count: Type.Integer({ description: "Number of saved jobs and workspaces." }),
+    names: AtomicList(Type.String({ description: "`job RUN/JOB` or `workspace NAME`.", maxLength: 1024 }), {
+      description: "The first ten names in alphabetical order.",
+      maxItems: maxSavedWorkNames,
+    }),
+  },
+  { description: "The jobs and workspaces whose saved files a change of `artifactStore` would leave behind." },
+);
+
 export const RuntimeStatus = Type.Object(
   {
     observedGeneration: ObservedGeneration(),
@@ -526,6 +539,7 @@ export const RuntimeStatus = Type.Object(
           "Number of Pending Runs and unbound workspaces that a new shared Pod could take. It excludes Runs that have a bound workspace, need an isolated Pod, are waiting for their next attempt or are too large for a Pod.",
       }),
     ),
+    savedWork: Type.Optional(SavedWork),
     selector: Type.Optional(
       Type.String({ description: "Label selector for the Pods, used by the scale subresource.", maxLength: 1024 }),
     ),

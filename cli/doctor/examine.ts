@@ -6,6 +6,7 @@ import { type CheckContext, type Finding, read } from "./finding.ts";
 import { autoscalers, istio, restoredData, restoredWork, signingKey } from "./integrations.ts";
 import { clientSubjects, eksAccess, nodeRestrictions } from "./managed.ts";
 import { apiServices, certificates, clocks, components, versions } from "./platform.ts";
+import { saves } from "./saves.ts";
 import { sessionRoles } from "./session-roles.ts";
 import { kinds, pools, runtimeClasses, storage, webhook } from "./work.ts";
 
@@ -37,6 +38,7 @@ export async function* examine(context: CheckContext): AsyncGenerator<Finding & 
     }),
     webhook,
     storage,
+    "saved workspaces": saves,
     archive,
     Runtimes: pools,
     confinement,

@@ -8,7 +8,7 @@ import { isTerminal } from "#api/runs.ts";
 import { withStatus } from "#api/status.ts";
 import { awaitsFirstRun } from "#api/workspace-binding.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
-import { pendingSave } from "#api/workspace-save.ts";
+import { pendingSave, savesWithoutRuntime } from "#api/workspace-save.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
 import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf } from "#controllers/pods.ts";
 import { featuresOfPod } from "#controllers/scheduler/pod-view.ts";
@@ -196,9 +196,11 @@ export function createPersistentWorkspace(
   }
 
   function gatherSaving({ metadata, status }: PersistentWorkspace, runtime: Runtime | undefined): Seen["saving"] {
-    if (!runtime?.spec.saveWorkspaces) return undefined;
     const pod = informers.pods.get(`${metadata.namespace}/${status?.boundPod}`);
-    return saveSupportOf(runtime.spec, pod, pod && setOf(pod)?.spec.template);
+    const template = pod && setOf(pod)?.spec.template;
+    // The Pod's Runtime has been deleted, and another Runtime may have taken its name.
+    if (pod && !isOfPool(pod) && savesWithoutRuntime(pod)) return saveSupportOf(undefined, pod, template);
+    return runtime?.spec.saveWorkspaces ? saveSupportOf(runtime.spec, pod, template) : undefined;
   }
 
   function gatherDedicated(workspace: PersistentWorkspace, runtime: Runtime | undefined): Partial<Gathered> {

@@ -33,13 +33,13 @@ interface SaveSupport {
 
 /** @param template the template of the bound Pod. If its ReplicaSet has been removed, the agent reports any problem. */
 export function saveSupportOf(
-  runtime: RuntimeSpec,
+  runtime: RuntimeSpec | undefined,
   pod: Pod | undefined,
   template: PodTemplateSpec | undefined,
 ): SaveSupport {
   if (pod !== undefined && agentVersionOf(pod) < agentVersions.savedWorkspaces)
     return { problem: "the Pod belongs to an earlier release of kruntimes, which cannot save workspaces" };
-  if (template !== undefined && describeStore(storeOfPod(template)) !== describeStore(runtime.artifactStore))
+  if (runtime && template && describeStore(storeOfPod(template)) !== describeStore(runtime.artifactStore))
     return { problem: "the Pod does not have the Runtime's current artifact store" };
   // A rollout deletes the ReplicaSet while its last Pod is still terminating.
   return { image: (template ?? pod)?.spec.containers[0]?.image };

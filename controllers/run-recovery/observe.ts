@@ -1,8 +1,9 @@
 import { longestGracePeriod } from "#api/grace-period.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
-import { describeEnd, hasEnded, isEvicted, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
+import { describeEnd, hasEnded, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
+import { isEvicted } from "#kube/pod-disruption.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { LostReason, runMachine } from "#machines/run/machine.ts";

@@ -10,7 +10,7 @@ import { isTerminal } from "#api/runs.ts";
 import { autoscalingOf, capacityOf, drainTimeoutOf, isolatedPodsOf, replicasOf, waitTimeoutOf } from "#api/runtimes.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { confinementReportOf } from "#controllers/agent-reports.ts";
-import { awaitsPod, awaitsSlot, type ControllerDeps, type Informers } from "#controllers/informers.ts";
+import { awaitsPod, awaitsSlot, type ControllerDeps, type Informers, savedJobsOf } from "#controllers/informers.ts";
 import { isPending } from "#controllers/persistent-workspace/jobs.ts";
 import { isIsolated, reservationOf } from "#controllers/pods.ts";
 import { apiVersionOf, type Lease, type Pod, type PodTemplateSpec, type ReplicaSet } from "#kube/builtin.ts";
@@ -39,6 +39,7 @@ import { type Problem, problemRetryMs } from "./problem.ts";
 import { observeReader, readerHash, readerTemplate } from "./reader.ts";
 import { delayRefill } from "./refill.ts";
 import { minAvailableOf } from "./rollout-status.ts";
+import { markSaving, withSavedWork } from "./saved-work.ts";
 import { observeStartup } from "./startup.ts";
 import { statusOf } from "./status.ts";
 import { observeStuckPods } from "./stuck-pods.ts";
@@ -122,6 +123,13 @@ export function createRuntimePool(
     const pod = informers.pods.get(`${next?.metadata.namespace}/${next?.status?.boundPod}`);
     if (old?.status?.boundPod === undefined && pod?.metadata.labels?.[labels.evictable] !== undefined) {
       wake(`${next?.metadata.namespace}/${next?.spec.runtime}`);
+    }
+  });
+  informers.workflowRuns.onChange((old, next) => {
+    if (jsonEqual(savedJobsOf(old), savedJobsOf(next))) return;
+    const namespace = (next ?? old)?.metadata.namespace;
+    for (const runtime of informers.runtimes.values()) {
+      if (runtime.metadata.namespace === namespace) controller.enqueue(keyOf(runtime), { afterMs: usageDelayMs });
     }
   });
 
@@ -237,7 +245,8 @@ export function createRuntimePool(
       waitingRuns: demand.waitingRuns,
       waitingForPods: demand.waitingForPods,
     };
-    const again = await writeStatus(key, runtime, withConfinement(status, confinement, time.now));
+    const reported = withSavedWork(withConfinement(status, confinement, time.now), runtime, informers);
+    const again = await writeStatus(key, runtime, reported);
     // No event reports that a rejected write would now succeed.
     if (isTrue(status.conditions, "Degraded")) time.wakeAt(clock.now() + problemRetryMs);
     const outcome = again === undefined ? done : after(again, "an update of the Run counts");
@@ -331,7 +340,12 @@ export function createRuntimePool(
     worklessSince.set(key, new Map(plan.idleSince));
     return {
       ...plan,
-      changes: [...observeCordons(pods, time.now).changes, ...markDiskPressure(pods, leaseOf), ...plan.changes],
+      changes: [
+        ...observeCordons(pods, time.now).changes,
+        ...markDiskPressure(pods, leaseOf),
+        ...plan.changes,
+        ...markSaving(runtime, pods),
+      ],
     };
   }
 

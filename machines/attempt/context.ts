@@ -22,6 +22,7 @@ type Update<Type> = (context: AttemptContext, event: Extract<AttemptEvent, { typ
 export const handBack: Update<"REFUSE"> = (_, { message }) => ({ outcome: { kind: "HandedBack", message } });
 export const cancel: Update<"CANCEL"> = (_, { message }) => ({ outcome: { kind: "Cancelled", message } });
 export const timeOut: Update<"TIMEOUT"> = (_, { message }) => ({ outcome: failure({ reason: "Timeout", message }) });
+export const interrupt: Update<"INTERRUPT"> = (_, event) => ({ outcome: failure(event) });
 export const pause: Update<"SAVED"> = (_, { snapshot }) => ({ outcome: { kind: "Paused", snapshot } });
 export const lose: Update<"RESUME"> = () => ({ outcome: executorRestarted });
 export const clearOutcome: Update<"FENCED"> = () => ({ outcome: undefined });

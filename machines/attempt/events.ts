@@ -2,6 +2,11 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
 import type { AttemptOutcome } from "./outcome.ts";
 
+export interface Interruption {
+  readonly reason: Extract<RunFailureReason, "PodDeleted" | "PodEvicted">;
+  readonly message: string;
+}
+
 /** The agent sends every event. An event is the result of an effect, a report from the executor, or a change to the Run. */
 export type AttemptEvent =
   /** The Pod has capacity, and the Run's workspace is not being removed. */
@@ -32,6 +37,8 @@ export type AttemptEvent =
   | { type: "FAILED"; reason: RunFailureReason; message: string; outputs?: Record<string, string> }
   /** startTime + spec.timeout has passed. */
   | { type: "TIMEOUT"; message: string }
+  /** The Pod is being deleted, and needs its remaining time to save workspaces. */
+  | ({ type: "INTERRUPT" } & Interruption)
   /** Termination of the Run was requested. */
   | { type: "CANCEL"; message: string }
   /** The Run was deleted, finished or reassigned (its Pod UID or epoch differs), so the agent must not write its status. */

@@ -287,6 +287,13 @@ const statechart = base.createStateConfig({
           description: "Termination was requested. The agent first stops any work in progress.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
+        INTERRUPT: {
+          target: "Killing",
+          actions: [remember(updates.interrupt), "kill"],
+          description:
+            "The attempt has outlasted the drain of its Pod. The agent stops it in time to save the Pod's workspaces.",
+          meta: { writer: "agent", reason: ["PodDeleted", "PodEvicted"] },
+        },
         FENCED: {
           target: "Killing",
           actions: [remember(updates.clearOutcome), "kill"],
@@ -305,7 +312,7 @@ const statechart = base.createStateConfig({
             target: "Salvaging",
             actions: "collect",
             description:
-              "All processes of the cancelled or timed-out program have exited. The agent reads any outputs that the program wrote.",
+              "All processes of the cancelled, interrupted or timed-out program have exited. The agent reads any outputs that the program wrote.",
             meta: { writer: "agent" },
           },
           {

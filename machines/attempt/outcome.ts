@@ -44,7 +44,8 @@ export function success(outputs: Outputs, artifactRefs: ArtifactRef[]): AttemptO
 
 /** Whether the program was killed while it was running. The outputs that it wrote until then are kept. */
 export function wasInterrupted(outcome: AttemptOutcome | undefined): boolean {
-  return outcome?.kind === "Cancelled" || (outcome?.kind === "Failed" && outcome.reason === "Timeout");
+  if (outcome?.kind === "Failed") return ["Timeout", "PodDeleted", "PodEvicted"].includes(outcome.reason);
+  return outcome?.kind === "Cancelled";
 }
 
 /** Adds the outputs that the program wrote to an unsuccessful outcome. */

@@ -139,6 +139,7 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
     annotations.draining,
     annotations.cordoned,
     annotations.cordonedAt,
+    annotations.savesWorkspaces,
     annotations.deletionCost,
     annotations.safeToEvict,
     annotations.doNotDisrupt,

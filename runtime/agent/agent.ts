@@ -22,6 +22,7 @@ import { Semaphore } from "./semaphore.ts";
 import type { Service } from "./services/service.ts";
 import { isAwaited } from "./storage/awaited-workspaces.ts";
 import { DiskReporter } from "./storage/disk-reporter.ts";
+import { LastSaves } from "./storage/last-saves.ts";
 import { removeStrayFiles } from "./storage/stray-files.ts";
 import { runSweeper } from "./storage/sweeper.ts";
 import { WorkspaceTransfers } from "./storage/transfers.ts";
@@ -58,8 +59,11 @@ interface ExecutorState {
 export interface Agent {
   /** Resolves when the agent has recovered its state from before a restart, and accepts work. */
   start(): Promise<void>;
-  /** Stops accepting work. Resolves when nothing is running or waiting to be saved, or after `timeoutMs`. */
-  drain(timeoutMs: number): Promise<void>;
+  /**
+   * Stops accepting work. Resolves when nothing is running or waiting to be saved, or after `timeoutMs`. Unless
+   * `discardsFiles` is set, saves can also use the rest of the Pod's grace period.
+   */
+  drain(timeoutMs: number, options?: { readonly discardsFiles: boolean }): Promise<void>;
   /** Stops immediately, as a crash would. Programs keep running. */
   stop(): void;
   readonly ready: boolean;
@@ -71,6 +75,8 @@ export interface Agent {
   opening(runUid: string): Promise<void> | undefined;
   /** The number of active Runs in this Pod. */
   readonly activeRuns: number;
+  /** Whether the Pod has a store, and a workspace that it may have to save. */
+  readonly mayNeedSaves: boolean;
 }
 
 /**
@@ -411,6 +417,9 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     get activeRuns() {
       return runners.size;
     },
+    get mayNeedSaves() {
+      return workspaceTransfers.mayNeedSaves;
+    },
     service: (runUid) => runners.get(runUid)?.service,
     opening: (runUid) => runners.get(runUid)?.opening,
     async start() {
@@ -424,20 +433,25 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       void watchHealth();
       if (store !== undefined) void sweep(store);
     },
-    async drain(timeoutMs) {
+    async drain(timeoutMs, options) {
       draining = true;
       setReady(false);
       for (const runner of runners.values()) if (runner.waiting) runner.refuse(`Pod ${self.pod} is draining`);
       const idle = new AbortController();
+      const signal = AbortSignal.any([idle.signal, life.signal]);
+      const storeLogs = () => keeper && Promise.race([keeper.settled(), sleep(clock, keepLogsMs, signal)]);
       drained = () => {
         if (runners.size > 0) return;
-        const logs = keeper && Promise.race([keeper.settled(), sleep(clock, keepLogsMs, idle.signal)]);
-        void Promise.all([logs, workspaceTransfers.drained(AbortSignal.any([idle.signal, life.signal]))]).then(() =>
-          idle.abort(),
-        );
+        void Promise.all([storeLogs(), workspaceTransfers.drained(signal)]).then(() => idle.abort());
       };
       drained();
-      await sleep(clock, timeoutMs, idle.signal);
+      if (workspaceTransfers.mayNeedSaves && !options?.discardsFiles) {
+        const lastSaves = new LastSaves(deps, workspaceTransfers, runners);
+        await lastSaves.wait(timeoutMs, signal);
+        if (lastSaves.hasInterrupted) await storeLogs();
+      } else {
+        await sleep(clock, timeoutMs, idle.signal);
+      }
       idle.abort();
     },
     stop() {

@@ -49,6 +49,8 @@ export interface AgentDeps extends KubeDeps {
   readonly trees: Trees;
   /** Returns the bytes that a directory occupies. Absent if the files are not on a disk. */
   readonly diskUsage?: (path: string) => Promise<number>;
+  /** Like `diskUsage`, but also counts the entries. */
+  readonly directorySize?: (path: string) => Promise<{ readonly bytes: number; readonly entries: number }>;
   /** Returns another view of the volume, for a Run that reaches it by a different path. */
   readonly volumeOf?: (run: Run) => Pick<AgentDeps, "files" | "trees" | "git"> | undefined;
   /** Absent when the Runtime has no artifactStore. */

@@ -27,6 +27,7 @@ async function arrange(
   const drains: number[] = [];
   const agent = {
     activeRuns: change.idle ? 0 : 1,
+    mayNeedSaves: true,
     drain: async (ms: number) => {
       drains.push(ms);
       await new Promise<void>((resolve) => clock.after(Math.min(ms, 5000), resolve));
@@ -93,8 +94,8 @@ test("an agent that may not read its namespace drains as usual", async () => {
   expect(drains).toEqual([drainMs]);
 });
 
-test("retries while the API server is down, and subtracts that time from the drain", async () => {
-  const { api, drains, ask } = await arrange({ deleted: true });
+test.each(["Runs", "files"])("a Pod with %s waits for the API server, and subtracts that time", async (work) => {
+  const { api, drains, ask } = await arrange({ deleted: true, idle: work === "files" });
   let failures = 10;
   api.before = ({ path }: ApiRequest) => {
     if (path.endsWith("/pods/p") && failures-- > 0) throw new TransportError("away");

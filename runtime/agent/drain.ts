@@ -1,6 +1,6 @@
 import { namespaces, pods } from "#kube/builtin.ts";
 import { sleep } from "#kube/ports.ts";
-import { isNotFound } from "#kube/transport.ts";
+import { isNotFound, StatusError } from "#kube/transport.ts";
 import type { Agent } from "./agent.ts";
 import type { AgentDeps } from "./deps.ts";
 
@@ -27,7 +27,7 @@ export interface Drain {
  */
 export function createDrain(
   deps: Pick<AgentDeps, "client" | "clock" | "logger" | "self">,
-  agent: Pick<Agent, "drain" | "activeRuns">,
+  agent: Pick<Agent, "drain" | "activeRuns" | "mayNeedSaves">,
   drainMs: number,
 ): Drain {
   const { client, clock, logger, self } = deps;
@@ -58,9 +58,11 @@ export function createDrain(
         return await wish();
       } catch (error) {
         logger.warn("cannot read the Pod to confirm that it is being deleted", { error });
+        // An agent whose identity was deleted never gets a response, and could not report a save either.
+        const isDenied = error instanceof StatusError && (error.code === 401 || error.code === 403);
+        if (agent.activeRuns === 0 && (isDenied || !agent.mayNeedSaves)) return undefined;
       }
-      // An agent whose identity was deleted never gets a response, and an idle agent has nothing to wait for.
-      if (agent.activeRuns === 0 || clock.monotonic() + askAgainMs >= end) return undefined;
+      if (clock.monotonic() + askAgainMs >= end) return undefined;
       await sleep(clock, askAgainMs);
     }
   }
@@ -72,7 +74,8 @@ export function createDrain(
     if (wished === "kept") return `Pod ${self.pod} is not being deleted`;
     confirmed = wished;
     logger.info("draining", { why: wished });
-    await agent.drain(wished === "namespace-deleted" ? 0 : Math.max(0, end - clock.monotonic()));
+    const discardsFiles = wished === "namespace-deleted";
+    await agent.drain(discardsFiles ? 0 : Math.max(0, end - clock.monotonic()), { discardsFiles });
     return "drained";
   }
 

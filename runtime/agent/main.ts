@@ -10,7 +10,7 @@ import type { EarlyPort } from "#process/early-port.ts";
 import { type ServeOptions, serveHttp } from "#process/http-server.ts";
 import { probeRoutes } from "#process/probes.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
-import { diskUsage } from "#runtime/executor/usage/disk-reader.ts";
+import { directorySize, diskUsage } from "#runtime/executor/usage/disk-reader.ts";
 import type { ExecutorClient } from "#runtime/executor-client.ts";
 import { directChannel } from "#runtime/link/direct-channel.ts";
 import { grpcChannel } from "#runtime/link/grpc-channel.ts";
@@ -115,6 +115,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
       executor,
       ...volume(files),
       diskUsage,
+      directorySize,
       volumeOf(run) {
         const root = flags.sessionLinks && linkSessionRoot(flags.sessionLinks, files.realRoot, run, logger);
         return root ? volume(new SystemFiles(root, files.realRoot, disk)) : undefined;

@@ -2,7 +2,11 @@
 import { execFileSync } from "node:child_process";
 import { matchesGlob } from "node:path";
 
-const cluster = ["test/cluster/{*.sh,platform.ts,setup.ts,support.ts}", "{charts,images}/**", "Dockerfile"];
+const cluster = [
+  "test/cluster/{*.sh,platform.ts,setup.ts,support.ts,two-command.ts}",
+  "{charts,images}/**",
+  "Dockerfile",
+];
 const long = (name: string): string[] => [...cluster, `test/extended/cluster/${name}*`];
 
 /** After an upgrade, Pods keep their older agent, which must still understand the objects and requests of the other components. */
@@ -45,6 +49,11 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "controllers/{runtime-pool,persistent-workspace}/**",
     "runtime/{snapshots,agent/storage}/**",
     "{machines,controllers/workflow-run}/job/*move*",
+  ],
+  "large-workspaces": [
+    ...long("large-workspaces"),
+    "controllers/persistent-workspace/**",
+    "runtime/{snapshots,agent/storage}/**",
   ],
   placement: [
     ...long("placement"),

@@ -5,6 +5,7 @@ import type { SimulatedFile, SimulatedOutput, SimulatedProgram } from "#runtime/
  * expressions in it.
  *
  * - `sim lasts 1500`: the duration in milliseconds
+ * - `sim hangs-until 2`: runs for a day before that attempt
  * - `sim exits 3`: the exit code
  * - `sim fails-until 2`: exits with 1 before that attempt
  * - `sim fails-if true`: exits with 1 if the argument is `true`
@@ -54,6 +55,9 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
     switch (command) {
       case "lasts":
         program = { ...program, durationMs: Number(first) };
+        break;
+      case "hangs-until":
+        if (attempt < Number(first)) program = { ...program, durationMs: 24 * 3_600_000 };
         break;
       case "exits":
         program = { ...program, exitCode: Number(first) };

@@ -39,6 +39,8 @@ const nothing: Process = { pid: 0, ended: new Promise(() => {}), signal() {} };
  */
 export class SimNode {
   readonly pods = new Map<string, SimPod>();
+  /** The size that agents measure for a directory, because the simulated files are tiny. */
+  bytesOf: (path: string) => number = () => 0;
   readonly #world: World;
   readonly #defect: Defect;
   readonly #podStartMs: number | undefined;
@@ -46,6 +48,7 @@ export class SimNode {
   readonly #claims = new Map<string, MemoryFiles>();
   /** Claims cannot be used until then, on the monotonic clock. */
   #storeDownUntil = 0;
+  #storeError: Error | undefined;
   #pids = 0;
 
   /** @param podStartMs the time that each agent needs to start. By default, it is short and random. */
@@ -85,7 +88,8 @@ export class SimNode {
   }
 
   /** Makes all claims unreadable and unwritable for the given time. */
-  breakStore(ms: number): void {
+  breakStore(ms: number, error?: Error): void {
+    this.#storeError = error;
     this.#storeDownUntil = this.#world.clock.monotonic() + ms;
   }
 
@@ -147,6 +151,7 @@ export class SimNode {
         trees: memoryTrees(life.guard("files", pod.files)),
         store,
         savedWorkspaces: store?.workspaces,
+        directorySize: async (path) => ({ bytes: this.bytesOf(path), entries: 0 }),
         git: { fetch: () => Promise.reject(new Error("there is no git in the simulation")) },
         references: noReferences,
         // Only Bash functions are simulated, and their workers do not connect to this port.
@@ -205,7 +210,7 @@ export class SimNode {
         if (typeof member !== "function") return member;
         return async (...args: unknown[]) => {
           if (this.#world.clock.monotonic() < this.#storeDownUntil) {
-            throw new FilesError("Failed", String(args[0]), "input/output error");
+            throw this.#storeError ?? new FilesError("Failed", String(args[0]), "input/output error");
           }
           const [, runUid] = storedArtifacts.exec(String(args[0])) ?? [];
           if (key === "remove" && runUid !== undefined) this.#world.notifyRules((rule) => rule.removeStored?.(runUid));

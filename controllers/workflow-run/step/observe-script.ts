@@ -13,15 +13,15 @@ import {
   type Requested,
   recordChildAfterMs,
 } from "../children/observe.ts";
-import type { JobContext } from "../job/context.ts";
+import { budgetOf, type JobContext } from "../job/context.ts";
 import { isMoving, whyFilesLost, whyReplaced, workspaceOf } from "../job/workspace.ts";
-import { firstSeen } from "../run/context.ts";
+import { firstSeen, ifOwned } from "../run/context.ts";
 import { buildRun, runNameOf } from "./build-run.ts";
 import { observeCancel } from "./cleanup.ts";
 import { type StepContext, storedStep } from "./context.ts";
 import { observeResult, runMessage } from "./observe-result.ts";
 import { continuedAtStart, observeStart } from "./observe-start.ts";
-import { moving } from "./waiting.ts";
+import { failingTransfer, moving } from "./waiting.ts";
 
 /** The observers of a step that is one child Run. */
 export const stepObservers: Observers<typeof stepMachine, StepContext> = {
@@ -130,6 +130,7 @@ function observeProgress(context: StepContext, run: Run) {
   const waits = phase === "Pending" && reason !== undefined;
   if (!waits && !context.hasPassed(since + recordChildAfterMs)) return undefined;
   const impossible = waits ? whyNeverFits(run.spec, context.runtimeOf(run.spec.runtime)) : undefined;
+  const failing = waits ? failingTransfer(ifOwned(workspaceOf(context))) : undefined;
   return {
     startTime: startTime ?? run.metadata.creationTimestamp ?? timestamp(since),
     ...(startTime !== undefined && context.jobStatus.queuedSince !== undefined && { hasLeftQueue: true }),
@@ -137,6 +138,7 @@ function observeProgress(context: StepContext, run: Run) {
     ...(waits ? { reason, ...(message === undefined ? {} : { message }) } : {}),
     // The scheduler only sees a workspace that is lost or missing.
     ...(waits && isMoving(context) && { reason: "WorkspaceInTransfer", message: moving }),
+    ...(failing !== undefined && { reason: "WorkspaceInTransfer", message: budgetOf(context).clip(failing) }),
     ...(impossible !== undefined && { reason: "InsufficientCapacity", message: impossible }),
   };
 }

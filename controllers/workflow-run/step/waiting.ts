@@ -1,4 +1,6 @@
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
+import { pendingRestore, pendingSave, retriedError } from "#api/workspace-save.ts";
 
 const full = "the job's Pod is full";
 const unplaced = "the job's workspace is not bound to a Pod yet";
@@ -37,4 +39,12 @@ export function messageOf({ spec, status }: Run, boundPod?: string): string | un
   return spec.workspace === undefined
     ? text
     : text?.replaceAll(`workspace ${spec.workspace.name}`, "the job's workspace");
+}
+
+/** Returns a step's message while the agent is retrying the save or the restore of the job's files. */
+export function failingTransfer(workspace: PersistentWorkspace | undefined): string | undefined {
+  if (workspace === undefined) return undefined;
+  const save = pendingSave(workspace.status);
+  const error = retriedError(workspace, save ?? pendingRestore(workspace));
+  return error && `retrying the ${save === undefined ? "restore" : "save"} of the job's files: ${error}`;
 }

@@ -5,6 +5,7 @@ import { isTerminal, requestsOf } from "#api/runs.ts";
 import { removePausedRun, removeRun } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
 import { type Cancel, sleep } from "#kube/ports.ts";
+import type { Interruption } from "#machines/attempt/events.ts";
 import {
   type AttemptEffect,
   type AttemptEvent,
@@ -62,6 +63,8 @@ export class AttemptRunner {
   /** The value of `spec.timeout` for which the timer was set. The timeout of a session can change. */
   #timeout: string | undefined;
   #killCause: "cancelled" | "timed-out" = "cancelled";
+  /** Replaces the Runtime's grace period after an interruption, because the Pod may have less time left. */
+  #graceMs: number | undefined;
   /** Describes how the program ended when it was killed, for the status message. */
   #howKilled: string | undefined;
   /** The message of a requested termination. It is saved because the statechart ignores CANCEL while the claim is in flight. */
@@ -94,6 +97,13 @@ export class AttemptRunner {
   /** Whether the Run is unclaimed and no claim is in flight. */
   get waiting(): boolean {
     return this.#snapshot.value === "Assigned";
+  }
+
+  /** Whether the Run is a task whose program has yet to exit. */
+  get isRunningTask(): boolean {
+    return (
+      !this.mode.isService && ["Preparing", "Staging", "Starting", "Executing"].includes(String(this.#snapshot.value))
+    );
   }
 
   get #isPaused(): boolean {
@@ -129,6 +139,12 @@ export class AttemptRunner {
 
   refuse(message: string): void {
     this.#send({ type: "REFUSE", message });
+  }
+
+  /** Stops the attempt because its Pod is being deleted. An attempt that is not active ignores this. */
+  interrupt(interruption: Interruption, graceMs: number): void {
+    this.#graceMs = graceMs;
+    this.#send({ type: "INTERRUPT", ...interruption });
   }
 
   /**
@@ -358,7 +374,7 @@ export class AttemptRunner {
     const pending = [...this.#pending];
     void (async () => {
       try {
-        const graceMs = this.mode.isService ? killGraceMs : deps.gracePeriodMs;
+        const graceMs = this.mode.isService ? killGraceMs : (this.#graceMs ?? deps.gracePeriodMs);
         this.#howKilled = await killAttempt(deps, this.id, this.#killCause, life, graceMs);
         this.#processesExited.abort("gone");
         await Promise.all(pending);

@@ -4,7 +4,7 @@ import { workspaceLayout } from "#files/layout.ts";
 import { prepareWorkspace, removeWorkspace, restoreWorkspace } from "#files/workspaces.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { loadWorkspace, storeWorkspace, workspaceFiles } from "#runtime/snapshots/transfer.ts";
-import { type CacheStore, isRetryable } from "#stores/port.ts";
+import { ArtifactMissingError, type CacheStore, StoreUnavailableError } from "#stores/port.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { hash8 } from "#util/hash.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";
@@ -17,6 +17,14 @@ export interface TransferContext extends AttemptDeps {
   isLeaving(): boolean;
 }
 
+interface RetryContext extends TransferContext {
+  /** Receives the error of each try that will be repeated. */
+  onRetry(error: string): void;
+}
+
+const missingArchive =
+  "the saved files are not in the Runtime's artifact store; if spec.artifactStore has changed, change it back";
+
 /** How long a save waits for the store. Runs wait too, so it is better to let them continue and to try again later. */
 const saveRetryMs = 60_000;
 /** The limit for a transfer, including the wait for the store. */
@@ -25,7 +33,7 @@ const executorRetryMs = 15_000;
 
 /** Saves a workspace in which no Run is active, and returns the ID of the archive. */
 export async function saveFiles(
-  context: TransferContext,
+  context: RetryContext,
   workspace: PersistentWorkspace,
   request: string,
   signal: AbortSignal,
@@ -48,7 +56,7 @@ export async function saveFiles(
 
 /** Restores the files of `spec.restoreFrom`. After a failure, no files remain. */
 export function restoreFiles(
-  context: TransferContext,
+  context: RetryContext,
   workspace: PersistentWorkspace,
   signal: AbortSignal,
 ): Promise<void> {
@@ -63,22 +71,25 @@ export function restoreFiles(
     } catch (error) {
       // After a cancellation, the directory on a shared volume may already belong to another Pod.
       if (!signal.aborted) await removeWorkspace(deps.files, layout);
-      throw error;
+      throw error instanceof ArtifactMissingError ? new Error(missingArchive, { cause: error }) : error;
     }
   });
 }
 
 /** Fails if the executor has exited, because it may have ended processes that later Runs need. */
-async function hasProcesses(deps: AgentDeps, name: string, signal: AbortSignal): Promise<boolean> {
+export async function hasProcesses(deps: AgentDeps, name: string, signal: AbortSignal): Promise<boolean> {
   const isTransient = (error: unknown) => error instanceof ExecutorUnavailableError;
   const retry = { ...deps, signal, isTransient, until: deps.clock.now() + executorRetryMs };
   const health = await retryTransient(() => deps.executor.health(signal, { liveOwnersOnly: true }), retry);
   return health.backgroundOwners?.includes(name) ?? false;
 }
 
-/** Repeats `work` while the store is down and `mayWait` allows it. */
+/** Unlike an artifact, a workspace also waits for a store that rejects it, for example while a key is rotated. */
+const canPass = (error: unknown): boolean => error instanceof StoreUnavailableError;
+
+/** Repeats `work` while its error can pass and `mayWait` allows it. */
 async function transfer<T>(
-  { deps, pools }: AttemptDeps,
+  { deps, pools, onRetry }: RetryContext,
   cancelled: AbortSignal,
   mayWait: () => boolean,
   work: (store: CacheStore, signal: AbortSignal) => Promise<T>,
@@ -92,7 +103,9 @@ async function transfer<T>(
   );
   function isTransient(error: unknown): boolean {
     lastError = `: ${errorMessage(error)}`;
-    return isRetryable(error) && mayWait();
+    if (!canPass(error) || !mayWait()) return false;
+    onRetry(errorMessage(error));
+    return true;
   }
   const attempt = () => pools.transfer.run(() => work(store, signal), signal);
   return retryTransient(attempt, { ...deps, signal, isTransient }).finally(cancelTimer);

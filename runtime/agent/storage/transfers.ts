@@ -2,7 +2,15 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { annotations } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runtimes } from "#api/resources.ts";
-import { pendingRestore, pendingSave, reportOn, type TransferReport } from "#api/workspace-save.ts";
+import {
+  pendingRestore,
+  pendingSave,
+  type RetryReport,
+  reportOn,
+  retriedError,
+  savesWithoutRuntime,
+  type TransferReport,
+} from "#api/workspace-save.ts";
 import { pods } from "#kube/builtin.ts";
 import { sleep } from "#kube/ports.ts";
 import { isNotFound } from "#kube/transport.ts";
@@ -20,6 +28,11 @@ interface Transfer {
 
 const announceIntervalMs = 5000;
 const drainPollMs = 100;
+/** Each try can fail with another message, for example one that names a temporary file. */
+const errorIntervalMs = 30_000;
+
+/** The controller requests the last save in the write that marks a workspace as lost. */
+const isUndecided = ({ status }: PersistentWorkspace) => status?.phase === "Bound";
 
 /** Performs the saves and restores that this Pod's workspaces request. See `api/workspace-save.ts` for the protocol. */
 export class WorkspaceTransfers {
@@ -61,10 +74,19 @@ export class WorkspaceTransfers {
     return this.#transfers.get(name)?.done;
   }
 
+  get mayNeedSaves(): boolean {
+    return (
+      this.#context.deps.savedWorkspaces !== undefined && this.#some((one) => isUndecided(one) || this.#isSaving(one))
+    );
+  }
+
+  /** Returns the names of the workspaces whose requested saves have not ended. */
+  pendingSaves(): string[] {
+    return [...this.#view.values()].filter((one) => this.#isSaving(one)).map(({ metadata }) => metadata.name);
+  }
+
   /** Resolves when a terminating Pod has nothing left to save. */
   async drained(signal: AbortSignal): Promise<void> {
-    // The controller requests the last save in the write that marks a workspace as lost.
-    const isUndecided = ({ status }: PersistentWorkspace) => status?.phase === "Bound";
     const expectsRequests = this.#some(isUndecided) && (await this.#savesOnDeletion(signal));
     while (!signal.aborted && this.#some((one) => this.#isSaving(one) || (expectsRequests && isUndecided(one))))
       await sleep(this.#context.deps.clock, drainPollMs, signal);
@@ -76,10 +98,11 @@ export class WorkspaceTransfers {
     const { namespace } = self;
     if (savedWorkspaces === undefined) return false;
     try {
+      const pod = await client.of(pods).get({ namespace, name: self.pod }, signal);
+      if (pod.metadata.deletionTimestamp === undefined) return false;
+      if (savesWithoutRuntime(pod)) return true;
       const { spec } = await client.of(runtimes).get({ namespace, name: self.runtime }, signal);
-      if (!spec.saveWorkspaces) return false;
-      const { metadata } = await client.of(pods).get({ namespace, name: self.pod }, signal);
-      return metadata.deletionTimestamp !== undefined;
+      return spec.saveWorkspaces === true;
     } catch (error) {
       return !isNotFound(error);
     }
@@ -103,9 +126,10 @@ export class WorkspaceTransfers {
 
   async #perform(workspace: PersistentWorkspace, request: string, signal: AbortSignal): Promise<void> {
     const { deps } = this.#context;
+    const context = { ...this.#context, onRetry: this.#errorReporter(workspace.metadata.name, request) };
     const work = this.#isSaving(workspace)
-      ? saveFiles(this.#context, workspace, request, signal).then((archive) => ({ request, archive }))
-      : restoreFiles(this.#context, workspace, signal).then(() => ({ request }));
+      ? saveFiles(context, workspace, request, signal).then((archive) => ({ request, archive }))
+      : restoreFiles(context, workspace, signal).then(() => ({ request }));
     const report: TransferReport = await work.catch((error: unknown) => ({ request, error: errorMessage(error) }));
     if (signal.aborted) return;
     deps.logger.info("workspace transfer ended", { workspace: keyOf(workspace), ...report });
@@ -119,6 +143,27 @@ export class WorkspaceTransfers {
       return true;
     };
     await retryTransient(send, { ...deps, signal, isTransient }).catch(() => {}); // the request was withdrawn
+  }
+
+  /** Returns a function that publishes the error of a transfer that will be retried. */
+  #errorReporter(name: string, request: string): (error: string) => void {
+    const { client, clock, logger } = this.#context.deps;
+    let reportedAt = Number.NEGATIVE_INFINITY;
+    return (error) => {
+      const workspace = this.#view.get(name);
+      if (workspace === undefined || retriedError(workspace, request) === error) return;
+      if (clock.monotonic() - reportedAt < errorIntervalMs) return;
+      reportedAt = clock.monotonic();
+      logger.warn("a workspace transfer failed; retrying", { workspace: keyOf(workspace), error });
+      const report: RetryReport = { retrying: request, error };
+      // With the version, a delayed write cannot replace the transfer's result.
+      const { uid, resourceVersion } = workspace.metadata;
+      const metadata = { uid, resourceVersion, annotations: { [annotations.transferReport]: JSON.stringify(report) } };
+      const written = client.of(persistentWorkspaces).patch(workspace.metadata, { metadata });
+      written.catch(() => {
+        reportedAt = Number.NEGATIVE_INFINITY;
+      });
+    };
   }
 
   /** Keeps a marker in the store while saves are pending. The included store delays its shutdown while it sees a recent marker. */

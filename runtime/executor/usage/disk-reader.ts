@@ -98,8 +98,11 @@ export const systemDiskReader = (startTime: number): DiskReader => ({
     ),
 });
 
+export const directorySize = (path: string): Promise<DirectorySize> =>
+  systemDiskReader(0).measure(path, { skipped: new Set(), recentSince: 0, pids: [] });
+
 /** Returns the bytes that a directory occupies, as the executor counts them. */
 export async function diskUsage(path: string): Promise<number> {
-  const { bytes } = await systemDiskReader(0).measure(path, { skipped: new Set(), recentSince: 0, pids: [] });
+  const { bytes } = await directorySize(path);
   return bytes;
 }

@@ -26,7 +26,7 @@ import { MemorySink } from "#runtime/testing/memory-sink.ts";
 import { SimulatedExecutor } from "#runtime/testing/simulated-executor.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
-import type { ArtifactStore } from "#stores/port.ts";
+import type { Store } from "#stores/port.ts";
 import { memoryVolume } from "#stores/testing/memory-store.ts";
 import { counted } from "./counted-files.ts";
 
@@ -54,7 +54,7 @@ export class AgentWorld {
   readonly client: Client;
   readonly files: Files;
   readonly volume: Files;
-  readonly store: ArtifactStore;
+  readonly store: Store;
   readonly logger = memoryLogger();
   readonly sink = new MemorySink();
   readonly references = new MemoryReferences();
@@ -69,6 +69,7 @@ export class AgentWorld {
   /** The Pod whose agent is started next. */
   identity = pod;
   hasStore = true;
+  savesWorkspaces = false;
   runtimeUid = "runtime-uid";
   /** The endpoint at which the next agent serves sessions and functions. */
   serviceEndpoint: Promise<RunEndpoint> = Promise.resolve({ protocol: "HTTP", url: "unix:/services" });
@@ -123,6 +124,7 @@ export class AgentWorld {
       files: guarded("files", this.files),
       trees: memoryTrees(guarded("files", this.files)),
       store: this.hasStore ? guarded("store", this.store) : undefined,
+      savedWorkspaces: this.savesWorkspaces ? this.store.workspaces : undefined,
       git: { fetch: () => Promise.reject(new Error("no git here")) },
       references: guarded("references", this.references),
       issuer: this.issuer,

@@ -2,11 +2,13 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
-import { runs } from "#api/resources.ts";
+import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { runLayout } from "#files/layout.ts";
+import { pods } from "#kube/builtin.ts";
 import { type AttemptEvent, newAttempt } from "#machines/attempt/machine.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { AgentWorld } from "#test/integration/support/agent-world.ts";
+import { timestamp } from "#util/time.ts";
 import { artifact } from "../samples/samples.ts";
 import { arranged, type Scene, type Stage } from "./arranged.ts";
 import { Gates } from "./gates.ts";
@@ -107,7 +109,8 @@ class AttemptStage implements Stage {
 
   /** The attempt's files, accessed without the gates. */
   get layout() {
-    return runLayout(this.world.files.root, { runUid: this.uid, attempt: 1 });
+    const workspace = this.#run?.spec.workspace?.name;
+    return runLayout(this.world.files.root, { runUid: this.uid, attempt: 1, ...(workspace && { workspace }) });
   }
 
   until(holds: () => boolean | Promise<boolean>, ms?: number): Promise<void> {
@@ -215,11 +218,46 @@ const pausedSession: Scene<AttemptStage, AttemptEvent> = {
   },
 };
 
+const outlastedDrain: Scene<AttemptStage, AttemptEvent> = {
+  name: "a Run whose workspace must be saved",
+  start: newAttempt(),
+  events: ({ value }) => [
+    ...(success[String(value)] ?? []),
+    ...(value === "Executing" ? [{ type: "EXIT", exitCode: 0 } as const] : []),
+    ...(value !== "Assigned" && cancellable.includes(String(value))
+      ? [{ type: "INTERRUPT", reason: "PodDeleted", message } as const]
+      : []),
+  ],
+  async build() {
+    const stage = new AttemptStage();
+    stage.world.savesWorkspaces = true;
+    await stage.world.createWorkspace(name);
+    await stage.start(0, { workspace: { name } });
+    return stage;
+  },
+};
+
+/** Requests a save, and deletes the Pod with too little time for the Run to continue. */
+async function deletePod({ client, clock, identity, agent }: AgentWorld): Promise<void> {
+  const workspace = await client.of(persistentWorkspaces).get({ name, namespace });
+  const save = { reason: "PodDeletion", request: "last", time: timestamp(clock.now()) } as const;
+  await client
+    .of(persistentWorkspaces)
+    .update({ ...workspace, status: { ...workspace.status, phase: "Bound", save } }, "status");
+  const { metadata } = await client.of(pods).create({
+    metadata: { name: identity.name, namespace },
+    spec: { nodeName: "node", containers: [{ name: "runtime", image: "bash" }] },
+  });
+  await client.of(pods).delete(metadata, { gracePeriodSeconds: 10 });
+  void agent?.drain(60_000);
+}
+
 export const attemptArrangements = arranged<AttemptStage, AttemptEvent>({
   scenes: [
     scene("a program that ends well", 0),
     scene("a program that ends badly", 3),
     pausedSession,
+    outlastedDrain,
     afterRestart("Known"),
     afterRestart("NeverStarted"),
     afterRestart("Lost"),
@@ -251,6 +289,10 @@ export const attemptArrangements = arranged<AttemptStage, AttemptEvent>({
     FAILED: (stage, { reason }) => fail(stage, reason),
     async TIMEOUT(stage) {
       stage.hold("Killing");
+    },
+    async INTERRUPT(stage) {
+      stage.hold("Killing");
+      await deletePod(stage.world);
     },
     async CANCEL(stage) {
       stage.hold("Killing");

@@ -26,14 +26,14 @@ const fenced = ({ before }: Move) => [
 
 /** An attempt that was interrupted from outside may have written something that is still needed. */
 const cutShort = (before: Status) =>
-  ["Cancelled", "Timeout"].some((word) => JSON.stringify(before.outcome)?.includes(`"${word}"`));
+  ["Cancelled", "Timeout", "PodDeleted"].some((word) => JSON.stringify(before.outcome)?.includes(`"${word}"`));
 
 const part = (attempt: Status, name: string) =>
   (attempt.outcome as Readonly<Record<string, unknown>> | undefined)?.[name];
 
 /** Events that apply while interruptible work is in progress. */
 const interruptible = ["CANCEL", "FENCED"];
-const limited = [...interruptible, "TIMEOUT", "FAILED"];
+const limited = [...interruptible, "INTERRUPT", "TIMEOUT", "FAILED"];
 
 export const attemptOracle: Oracle = {
   terminal: ["Done"],
@@ -45,8 +45,8 @@ export const attemptOracle: Oracle = {
     Staging: always("STAGED", ...limited),
     Starting: always("STARTED", ...limited),
     Executing: always("EXIT", "SAVED", ...limited),
-    Collecting: always("COLLECTED", "FAILED", ...interruptible),
-    Uploading: always("UPLOADED", "FAILED", ...interruptible),
+    Collecting: always("COLLECTED", "FAILED", "INTERRUPT", ...interruptible),
+    Uploading: always("UPLOADED", "FAILED", "INTERRUPT", ...interruptible),
     Killing: { GONE: true, FENCED: (before) => has(before, "outcome") },
     // This state only reads from disk and nothing is running, so there is nothing to stop.
     Salvaging: always("COLLECTED", "FAILED", "FENCED"),
@@ -68,6 +68,7 @@ export const attemptOracle: Oracle = {
     FAILED: ({ before }) => [active.includes(before.phase) ? "Killing" : "Reporting"],
     // A session never runs on two Pods, so its processes are killed before the pause is reported.
     SAVED: ["Killing"],
+    INTERRUPT: ["Killing"],
     TIMEOUT: ["Killing"],
     CANCEL: ({ before }) => [before.phase === "Assigned" ? "Reporting" : "Killing"],
     FENCED: fenced,

@@ -26,6 +26,7 @@ export const attemptSamples: Samples<AttemptEvent> = {
   UPLOADED: [{ type: "UPLOADED", artifactRefs: [artifact("dist.tgz", "u1")] }],
   FAILED: [{ type: "FAILED", reason: "ArtifactStoreUnavailable", message: "503" }],
   TIMEOUT: [{ type: "TIMEOUT", message: "longer than 5m" }],
+  INTERRUPT: [{ type: "INTERRUPT", reason: "PodDeleted", message: "the Pod is being deleted" }],
   CANCEL: [{ type: "CANCEL", message: "cancelled by its owner" }],
   FENCED: [{ type: "FENCED" }],
   GONE: [{ type: "GONE" }],

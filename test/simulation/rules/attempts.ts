@@ -9,7 +9,7 @@ import type { Script } from "../script.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { PodFacts, Report, Rule, Start } from "./rule.ts";
 
-/** Reasons that only the controller writes, when the Pod was deleted or the state of its agent is unknown. */
+/** Reasons that the controller writes when the Pod was deleted or the state of its agent is unknown. */
 const takenAway = new Set(["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"]);
 
 /** The maximum clock skew between processes. */

@@ -668,6 +668,25 @@ spec:
                 waitingForPods:
                   description: Number of Pending Runs and unbound workspaces that a new shared Pod could take. It excludes Runs that have a bound workspace, need an isolated Pod, are waiting for their next attempt or are too large for a Pod.
                   type: integer
+                savedWork:
+                  description: The jobs and workspaces whose saved files a change of `artifactStore` would leave behind.
+                  type: object
+                  required:
+                    - count
+                    - names
+                  properties:
+                    count:
+                      description: Number of saved jobs and workspaces.
+                      type: integer
+                    names:
+                      description: The first ten names in alphabetical order.
+                      type: array
+                      maxItems: 10
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: "`job RUN/JOB` or `workspace NAME`."
+                        type: string
+                        maxLength: 1024
                 selector:
                   description: Label selector for the Pods, used by the scale subresource.
                   type: string

@@ -1,0 +1,52 @@
+/** Records what must be known about saved workspaces when their Runtime is deleted, or gets another store. */
+import { maxSavedWorkNames, type Runtime, type RuntimeStatus } from "#api/kinds/runtime.ts";
+import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { annotations, labels } from "#api/labels.ts";
+import { keyOf } from "#api/meta.ts";
+import type { Informers } from "#controllers/informers.ts";
+import { isIsolated } from "#controllers/pods.ts";
+import { isGone, type PoolChange, type PoolPod } from "./observe.ts";
+
+/** Copies `saveWorkspaces` to the Pods, which outlive their Runtime. A mark in the template would cause a rollout. */
+export function markSaving({ spec }: Runtime, pods: readonly PoolPod[]): PoolChange[] {
+  const mark = spec.saveWorkspaces ? "true" : null;
+  return pods
+    .filter((one) => !isGone(one) && !isIsolated(one.pod))
+    .filter(({ pod }) => (pod.metadata.annotations?.[annotations.savesWorkspaces] ?? null) !== mark)
+    .slice(0, maxMarks)
+    .map(({ pod }) => ({ kind: "annotate", pod, annotations: { [annotations.savesWorkspaces]: mark } }));
+}
+
+/** Limits the writes in one pass, so that they do not delay scaling. Each write causes another pass. */
+const maxMarks = 16;
+
+/** Returns the status with the jobs and workspaces whose files are in the Runtime's store. */
+export function withSavedWork(
+  { savedWork: _, ...status }: RuntimeStatus,
+  runtime: Runtime,
+  informers: Informers,
+): RuntimeStatus {
+  const { namespace = "" } = runtime.metadata;
+  const names = new Set<string>();
+  for (const { metadata } of informers.workspaces.byIndex("savedIn", keyOf(runtime))) {
+    const job = metadata.labels?.[labels.job];
+    const run = metadata.ownerReferences?.find(({ kind }) => kind === "WorkflowRun");
+    names.add(job && run ? `job ${run.name}/${job}` : `workspace ${metadata.name}`);
+  }
+  for (const run of informers.workflowRuns.byIndex("hasSavedJob", namespace)) {
+    for (const [id, job] of Object.entries(run.status?.jobs ?? {})) {
+      if (job.savedFiles !== undefined && mayUse(job, runtime, informers)) names.add(`job ${run.metadata.name}/${id}`);
+    }
+  }
+  if (names.size === 0) return status;
+  return { ...status, savedWork: { count: names.size, names: [...names].sort().slice(0, maxSavedWorkNames) } };
+}
+
+/** Only the Runs of a saved job name its Runtime. A job without Runs counts for each Runtime that saves workspaces. */
+function mayUse({ steps = [] }: JobStatus, { metadata, spec }: Runtime, { runs }: Informers): boolean {
+  for (const { runName } of steps.flatMap((step) => [step, ...(step.steps ?? [])])) {
+    const run = runName === undefined ? undefined : runs.get(`${metadata.namespace}/${runName}`);
+    if (run !== undefined) return run.spec.runtime === metadata.name;
+  }
+  return spec.saveWorkspaces === true;
+}

@@ -1,0 +1,121 @@
+import { workspaceLayout } from "#files/layout.ts";
+import { pods } from "#kube/builtin.ts";
+import { isEvicted } from "#kube/pod-disruption.ts";
+import { sleep } from "#kube/ports.ts";
+import type { Interruption } from "#machines/attempt/events.ts";
+import { parseTime } from "#util/time.ts";
+import type { AttemptRunner } from "../attempts/attempt-runner.ts";
+import { type AgentDeps, killGraceMs } from "../deps.ts";
+import { hasProcesses } from "./save-restore.ts";
+import { graceIfDue, latestStarts, type WorkspaceSize } from "./save-schedule.ts";
+import type { WorkspaceTransfers } from "./transfers.ts";
+
+const checkIntervalMs = 250;
+const measureIntervalMs = 2000;
+/** A second deletion can shorten the Pod's grace period. */
+const podIntervalMs = 5000;
+/** The end of the Pod's grace period, in which the executor stops the remaining processes. */
+const shutdownMs = 5000;
+
+const empty: WorkspaceSize = { bytes: 0, entries: 0 };
+
+/** Stops the Runs of a terminating Pod in time to save their workspaces. Each drain has one instance. */
+export class LastSaves {
+  readonly #deps: AgentDeps;
+  readonly #transfers: WorkspaceTransfers;
+  readonly #runners: ReadonlyMap<string, AttemptRunner>;
+  readonly #start: number;
+  readonly #sizes = new Map<string, WorkspaceSize>();
+  /** Workspaces with background processes. Their saves would fail, so stopping their Runs early gains nothing. */
+  readonly #immovable = new Set<string>();
+  readonly #interrupted = new Set<AttemptRunner>();
+  /** Undefined until the deletion is confirmed. A local cluster also stops its agents without deleting their Pods. */
+  #podEnd: number | undefined;
+  #reason: Interruption["reason"] = "PodDeleted";
+
+  constructor(deps: AgentDeps, transfers: WorkspaceTransfers, runners: ReadonlyMap<string, AttemptRunner>) {
+    this.#deps = deps;
+    this.#transfers = transfers;
+    this.#runners = runners;
+    this.#start = deps.clock.now();
+  }
+
+  get hasInterrupted(): boolean {
+    return this.#interrupted.size > 0;
+  }
+
+  /**
+   * Resolves after the drain timeout. Unfinished saves extend the wait until the Pod is about to be killed.
+   * @param signal must be aborted afterwards
+   */
+  async wait(timeoutMs: number, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#deps;
+    const drainEnd = this.#start + timeoutMs;
+    let isSaved = false;
+    void this.#transfers.drained(signal).then(() => {
+      isSaved = true;
+    });
+    void this.#repeat(() => this.#measure(signal), measureIntervalMs, signal);
+    const podWasRead = Promise.withResolvers<void>();
+    void this.#repeat(() => this.#readPod(signal).finally(podWasRead.resolve), podIntervalMs, signal);
+    await Promise.race([podWasRead.promise, sleep(clock, podIntervalMs, signal)]);
+    while (!signal.aborted) {
+      this.#interruptDueRuns(drainEnd);
+      const isStopping = this.#runners.values().some((runner) => this.#interrupted.has(runner));
+      const end = isSaved && !isStopping ? drainEnd : Math.max(drainEnd, (this.#podEnd ?? 0) - shutdownMs);
+      if (clock.now() >= end) return;
+      await sleep(clock, Math.min(checkIntervalMs, end - clock.now()), signal);
+    }
+  }
+
+  /** The executor stops no task while the drain waits for a save, so this also stops the tasks without a workspace. */
+  #interruptDueRuns(drainEnd: number): void {
+    const { clock, self, gracePeriodMs = killGraceMs } = this.#deps;
+    const podEnd = this.#podEnd;
+    const pending = this.#transfers.pendingSaves();
+    if (podEnd === undefined || pending.length === 0) return;
+    const movable = pending.filter((name) => !this.#immovable.has(name));
+    const starts = latestStarts(new Map(movable.map((name) => [name, this.#sizes.get(name) ?? empty])), podEnd);
+    for (const runner of this.#runners.values()) {
+      const saveStart = starts.get(runner.workspace ?? "");
+      const run = { graceMs: gracePeriodMs, isRunningTask: runner.isRunningTask };
+      const graceMs = graceIfDue(run, { now: clock.now(), drainEnd, podEnd, saveStart });
+      if (graceMs === undefined) continue;
+      const when = saveStart === undefined ? "at the drain timeout" : `in time to save workspace ${runner.workspace}`;
+      const message = `Pod ${self.pod} is being deleted, so the attempt was stopped ${when}`;
+      runner.interrupt({ reason: this.#reason, message }, graceMs);
+      this.#interrupted.add(runner);
+    }
+  }
+
+  async #readPod(signal: AbortSignal): Promise<void> {
+    const { client, self } = this.#deps;
+    const pod = await client.of(pods).get({ namespace: self.namespace, name: self.pod }, signal);
+    const { deletionTimestamp, deletionGracePeriodSeconds: graceSeconds = Number.POSITIVE_INFINITY } = pod.metadata;
+    if (isEvicted(pod)) this.#reason = "PodEvicted";
+    const end = parseTime(deletionTimestamp);
+    // The timestamp is too late if this node's clock lags behind the API server's clock.
+    if (end !== undefined) this.#podEnd = Math.min(end, this.#start + graceSeconds * 1000);
+  }
+
+  async #measure(signal: AbortSignal): Promise<void> {
+    const { files, directorySize } = this.#deps;
+    if (this.#runners.size === 0) return;
+    for (const name of this.#transfers.pendingSaves()) {
+      const { directory, reserved } = workspaceLayout(files.root, name);
+      const work = (await directorySize?.(directory)) ?? empty;
+      const home = (await directorySize?.(reserved)) ?? empty;
+      this.#sizes.set(name, { bytes: work.bytes + home.bytes, entries: work.entries + home.entries });
+      if (await hasProcesses(this.#deps, name, signal)) this.#immovable.add(name);
+      else this.#immovable.delete(name);
+    }
+  }
+
+  async #repeat(work: () => Promise<void>, intervalMs: number, signal: AbortSignal): Promise<void> {
+    const { clock, logger } = this.#deps;
+    while (!signal.aborted) {
+      await work().catch((error: unknown) => logger.debug("could not plan the last saves; retrying", { error }));
+      await sleep(clock, intervalMs, signal);
+    }
+  }
+}

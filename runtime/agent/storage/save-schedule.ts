@@ -1,0 +1,57 @@
+/** Determines how long the Runs of a terminating Pod can continue without endangering the saves of their workspaces. */
+import { killGraceMs } from "../deps.ts";
+
+export interface WorkspaceSize {
+  readonly bytes: number;
+  readonly entries: number;
+}
+
+/** These rates are low on purpose. A slower save loses the workspace, but a faster save only stops a Run early. */
+const bytesPerMs = (32 * 1024 ** 2) / 1000;
+const entriesPerMs = 2;
+
+/** The time for reporting the Run's result and the archive, and for files that are newer than their measurement. */
+const marginMs = 15_000;
+
+const durationOf = ({ bytes, entries }: WorkspaceSize): number => bytes / bytesPerMs + entries / entriesPerMs;
+
+/**
+ * Returns the latest start of each workspace's save. The saves share a disk and a network, so their durations add up.
+ * The largest save comes first, so that it takes no time away from the Runs of a small workspace.
+ */
+export function latestStarts(sizes: ReadonlyMap<string, WorkspaceSize>, podEnd: number): Map<string, number> {
+  const starts = new Map<string, number>();
+  let start = podEnd - marginMs;
+  for (const [name, size] of [...sizes].sort(([, a], [, b]) => durationOf(a) - durationOf(b))) {
+    start -= durationOf(size);
+    starts.set(name, start);
+  }
+  return starts;
+}
+
+/** All times are in milliseconds since the epoch. */
+export interface DrainTimes {
+  readonly now: number;
+  /** When the Runtime's `drain.timeout` ends. */
+  readonly drainEnd: number;
+  /** When the kubelet kills the Pod. */
+  readonly podEnd: number;
+  /** The latest start of the save that waits for the Run, if any. */
+  readonly saveStart: number | undefined;
+}
+
+export interface DrainedRun {
+  readonly graceMs: number;
+  /** Whether a task has yet to exit. Otherwise, the Run is storing its results, or is a session or a function. */
+  readonly isRunningTask: boolean;
+}
+
+/** Returns the grace period with which a Run must be stopped now, or undefined if the Run can continue. */
+export function graceIfDue({ graceMs, isRunningTask }: DrainedRun, times: DrainTimes): number | undefined {
+  const { now, drainEnd, podEnd, saveStart = Number.POSITIVE_INFINITY } = times;
+  if (!isRunningTask) return now >= saveStart - killGraceMs ? killGraceMs : undefined;
+  if (now < Math.min(drainEnd, saveStart - graceMs)) return undefined;
+  // If the Pod has too little time for both, the program and the save share that time.
+  const availableMs = Math.max(saveStart - now + killGraceMs, (podEnd - now) / 2, 0);
+  return Math.round(Math.min(graceMs, availableMs));
+}
