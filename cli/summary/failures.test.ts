@@ -70,3 +70,12 @@ test.each([
   expect(text).toMatch(error);
   expect(text).not.toMatch(/(code 1\n|possible cause).*(cache not found|connection refused)/);
 });
+
+test("output without errors is shown once and in order", () => {
+  expect(summary(["1> one", "1> two", "1> three"])).toBe(
+    "ci/test failed: exit code 1\n  last lines:\n    one\n    two\n    three",
+  );
+  expect(summary(["2> giving up", ...progress])).toMatch(
+    /code 1\n {2}earlier on stderr: giving up\n {2}last lines:\n {4}191\n.* 200$/s,
+  );
+});

@@ -52,16 +52,33 @@ export function workflowFailureLines(failure: Failure, tails: Output): string[] 
   const label = `${[...jobs, ...steps].join("/")}${values && ` (${values})`}`;
   const report = tails.report(runName);
   const causes = causesOf(failure, report);
-  const tail = hasErrors(report) ? [] : unquoted(tails.of(runName), causes.map(({ text }) => text).join("\n"));
-  const lines = [...causeLines(`${label} failed`, message, causes), ...tail];
+  const tail = hasErrors(report) ? [] : tails.of(runName);
+  const lines = linesWithTail(`${label} failed`, message, causes, tail);
   return lines.some((line) => sudoError.test(line)) ? [...lines, sudoAdvice] : lines;
 }
+
+/** Shows the output once and in order. The final message of a stream is listed separately only if the last lines lack it. */
+function linesWithTail(heading: string, message: string, causes: readonly Cause[], tail: readonly string[]): string[] {
+  const unexplained = unquoted(tail, causes.map(({ text }) => text).join("\n"));
+  if (unexplained.length === 0 || causes[0]?.label === undefined)
+    return [...causeLines(heading, message, causes), ...unexplained];
+  const lastLines = unquoted(tail, "");
+  const isShown = (line: string): boolean => lastLines.some((last) => last.includes(terminalText(line.trim(), false)));
+  const earlier = causes
+    .filter(({ text }) => !text.split("\n").every(isShown))
+    .map(
+      ({ text, label }): Cause => ({ text: `earlier on ${label === "end of stderr" ? "stderr" : "stdout"}: ${text}` }),
+    );
+  return [...causeLines(heading, message, [exitOf(message), ...earlier]), ...lastLines];
+}
+
+const exitOf = (message: string): Cause => ({ text: message.replace(/:\s.*/s, "") });
 
 const hasErrors = (report: LogReport | undefined) => report !== undefined && errorsIn(report).length > 0;
 
 /** The heading states a fact: the first cause or, if that was picked from ordinary output, the exit code in the status message. */
 function causeLines(heading: string, message: string, causes: readonly Cause[]): string[] {
-  const exit: Cause[] = causes[0]?.label === undefined ? [] : [{ text: message.replace(/:\s.*/s, "") }];
+  const exit: Cause[] = causes[0]?.label === undefined ? [] : [exitOf(message)];
   return [...exit, ...causes].flatMap(({ text, label }, index) => {
     const [first, ...more] = (label === undefined ? text : `${label}: ${text}`).trimEnd().split("\n");
     const lines = [index === 0 ? `${heading}: ${first}` : `  ${first}`, ...more.map((line) => `    ${line}`)];
