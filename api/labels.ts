@@ -62,6 +62,10 @@ export const annotations = {
   submitter: "kruntimes.io/submitter",
   /** On a WorkflowRun that `on.webhook` started, JSON with `authentication`, and the unverified `sender`, `event` and `id`. */
   delivery: "workflows.kruntimes.io/delivery",
+  /** On a WorkflowRun that `on.webhook` started, the comma-separated inputs in which the sender's text could select code. */
+  untrustedInputs: "workflows.kruntimes.io/untrusted-inputs",
+  /** On a WorkflowRun, a JSON list of the latest commands of `krt workflow exec`. */
+  execs: "workflows.kruntimes.io/execs",
   /** On a Run that `krt workflow exec` created, the job or matrix instance whose workspace it uses. */
   execJob: "workflows.kruntimes.io/exec-job",
   /** On a Batch, the local base directory of its input files, if the client inferred it from a list of paths. */

@@ -13,6 +13,7 @@ import { createRunRecovery } from "./run-recovery/index.ts";
 import { createRuntimePool, type PoolSettings } from "./runtime-pool/index.ts";
 import { createBatchTtl, createRunTtl, createSnapshotTtl, createWorkflowRunTtl } from "./ttl/index.ts";
 import { type ActionSettings, createWorkflowActionController } from "./workflow-action/index.ts";
+import { createWorkflowExec } from "./workflow-exec/controller.ts";
 import { createWorkflowRestore } from "./workflow-restore/controller.ts";
 import { createWorkflowResult } from "./workflow-result/controller.ts";
 import { createWorkflowRunController, type WorkflowSettings } from "./workflow-run/index.ts";
@@ -74,6 +75,7 @@ export function createControllers(base: ControllerDeps, settings: ControllerSett
     createWorkflowTemplate(deps, informers),
     createWorkflowSchedule(deps, informers),
     createWorkflowResult(deps, informers),
+    createWorkflowExec(deps, informers),
     createRunTtl(deps, informers),
     createSnapshotTtl(deps, informers),
     createBatchTtl(deps, informers),

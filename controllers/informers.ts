@@ -157,6 +157,7 @@ export function createInformers(deps: ControllerDeps) {
       ...ofWork,
       indexes: {
         owner: controllerOf,
+        uid: (run) => inNamespace(run, run.metadata.uid),
         workflow: (run) => inNamespace(run, run.spec.workflowRef?.name),
         group: groupsOf,
         hasSavedJob: (run) => (savedJobsOf(run).length > 0 ? namespace(run) : []),
@@ -213,8 +214,9 @@ function withoutContainers(pod: Pod): Pod {
   return { ...pod, spec: { ...spec, containers } };
 }
 
-/** Script, arguments and environment are the bulk of a Run, and no controller reads them. */
+/** Script, arguments and environment are the bulk of a Run, and controllers read only the arguments of an exec. */
 function withoutProgram(run: Run): Run {
   const { source: _source, mode, env: _env, ...spec } = run.spec;
-  return { ...run, spec: mode?.session === undefined ? spec : { ...spec, mode } };
+  const needsMode = mode?.session !== undefined || run.metadata.labels?.[labels.exec] !== undefined;
+  return { ...run, spec: mode !== undefined && needsMode ? { ...spec, mode } : spec };
 }

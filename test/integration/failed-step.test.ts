@@ -1,6 +1,8 @@
 /** A user inspects a failed job, fixes it, and continues it from the failed step. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { recordedExecs } from "#api/exec-records.ts";
+import { labels } from "#api/labels.ts";
+import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
@@ -44,6 +46,10 @@ test("a job continues with its files, variables and artifacts, and repeats no fi
     );
   expect(await ended("patch", 2)).toMatchObject({ phase: "Succeeded", jobs: { host: { artifacts: { log: {} } } } });
 
+  const execs = await cluster.client.of(runs).list({ namespace, labelSelector: labels.exec });
+  expect(execs.items).toHaveLength(1);
+  for (const { metadata } of execs.items) await cluster.client.of(runs).delete(metadata);
+  await cluster.until(workflowRuns, "patch", (run) => recordedExecs(run).length === 1);
   expect((await krt("workflow", "describe", "patch")).out).toMatch(/host +krt-local +exec-\w+ +sh -c cat log/);
   expect((await exec("--", "true")).err).toMatch(/has no failed job.*Use --job/s);
   expect((await exec("--job", "host", "--", "cat", "log")).out).toBe("rebooted\ndb1 ok\n");
