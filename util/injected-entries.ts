@@ -2,6 +2,7 @@
  * Scripts set variables, outputs and directories by appending lines to files. A line break in a value that a script copies there
  * could add an entry such as `BASH_ENV=$(command)`. The agent and the GitHub step runner both use this check.
  */
+import { stringsInJson } from "./json.ts";
 import { wordTerminator } from "./word-terminator.ts";
 
 /** The indexes of an entry's first and last lines. They differ for a `NAME<<DELIMITER` block. */
@@ -17,6 +18,12 @@ export const injectionAdvice = "Remove the line breaks, or write the value as NA
 
 /** Whether a script can turn the value into several lines just by printing it. */
 export const canSpanLines = (value: string): boolean => /[\n\\]/.test(value);
+
+/** Returns the strings with several lines that `fromJSON()` or `jq` can extract from the value. */
+export const multilineFields = (value: string): string[] =>
+  stringsInJson(value)
+    .map((field) => field.trimEnd())
+    .filter(canSpanLines);
 
 export const endsInLineBreak = (value: string): boolean =>
   canSpanLines(value) && printedForms(value).some((form) => withoutReturns(form).endsWith("\n"));
@@ -36,7 +43,8 @@ export function findInjection(
 ): number | undefined {
   if (entries.length === 0) return undefined;
   const lines = fileLines.map(withoutReturns);
-  const candidates = [...new Set(values.filter(canSpanLines).flatMap(printedForms))]
+  const multiline = values.filter(canSpanLines).flatMap((value) => [value, ...multilineFields(value)]);
+  const candidates = [...new Set(multiline.flatMap(printedForms))]
     .map(withoutReturns)
     .flatMap((value) => (value.endsWith("\n") ? [value.trimEnd(), value] : [value.trimEnd()]))
     .map((value) => value.split("\n"))

@@ -89,3 +89,15 @@ export function withoutUndefined<T extends object>(members: T): { [K in keyof T]
     [K in keyof T]?: Exclude<T[K], undefined>;
   };
 }
+
+/** Returns the strings and keys in a JSON document, without building the document. Text that does not begin like JSON has none. */
+export function stringsInJson(text: string): string[] {
+  if (!/^\s*["[{]/.test(text)) return [];
+  // The closing quote is optional, so that an unterminated string is scanned only once.
+  const literals = text.match(/"[^"\\]*(?:\\.[^"\\]*)*"?/gs) ?? [];
+  try {
+    return literals.map((literal): string => JSON.parse(literal));
+  } catch {
+    return [];
+  }
+}

@@ -8,15 +8,16 @@ import type { CannotStartReason } from "#machines/step/status.ts";
 import { formatDuration } from "#util/duration.ts";
 import { childMeta, shareAnnotations } from "./child-meta.ts";
 import { embeddedValues } from "./embedded-values.ts";
-import { type Env, scriptVariables } from "./env.ts";
+import { type Env, scriptVariables, type ValueOrigins } from "./env.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { formatErrors } from "./field-error.ts";
 import { type RetryPlan, type Shell, type StepPlan, scriptOf } from "./plan.ts";
 import { compileScript } from "./script/compile-script.ts";
 import { type Language, languageOf } from "./script/language.ts";
 import { withWorkingDirectoryInPath } from "./script/python-path.ts";
+import { deniedNodeOptions } from "./webhook-text.ts";
 
-export interface ChildRunInput {
+export interface ChildRunInput extends ValueOrigins {
   readonly owner: WorkflowRun;
   /** Id of the job or matrix instance. */
   readonly job: string;
@@ -42,8 +43,6 @@ export interface ChildRunInput {
   readonly values: ContextValues;
   /** Returns the values from which the inputs of an Action or a called Workflow were computed. */
   readonly outerValues?: () => readonly ContextValues[];
-  /** Returns the values that the workflow's author wrote. */
-  readonly literals?: () => readonly string[];
   /** Whether a later step depends on the variables that this step exports. */
   readonly hasDependentStep?: boolean;
   readonly env: Env;
@@ -71,12 +70,13 @@ export function childRun(input: ChildRunInput): ChildRunResult {
   }
   const compiled = compileScript(text, language, `${step.path}.run`, { taken: Object.keys(env), shell });
   if (!compiled.ok) return { ok: false, reason: "ExpressionFailed", message: formatErrors(compiled.errors) };
-  const environment = scriptVariables(compiled.script, values, env, input.literals);
+  const environment = scriptVariables(compiled.script, values, env, input);
   if (!environment.ok) {
     return { ok: false, reason: "ExpressionFailed", message: `step "${step.name}": ${environment.message}` };
   }
   const embedded = embeddedValues(environment.variables, () => [values, ...(input.outerValues?.() ?? [])]);
-  const variables = [...environment.variables, ...embedded];
+  const denied = deniedNodeOptions(input.untrusted ?? [], () => [text.text, ...(input.literals?.() ?? [])]);
+  const variables = [...environment.variables, ...embedded, ...denied];
   const inputs = input.artifactInputs ?? [];
   const directory = written && evaluateTemplate(written, values);
   if (directory?.ok === false)

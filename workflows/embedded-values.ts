@@ -1,5 +1,5 @@
 import type { EnvVar } from "#api/kinds/run.ts";
-import { canSpanLines } from "#util/injected-entries.ts";
+import { canSpanLines, multilineFields } from "#util/injected-entries.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
 
 /** Matches a line that a script could append to `$KRUNTIME_ENV`, `$KRUNTIME_OUTPUTS` or `$KRUNTIME_PATH` as it is. */
@@ -14,8 +14,10 @@ export function embeddedValues(variables: readonly EnvVar[], scopes: () => reado
   const lists = passed.filter((value) => canSpanLines(value) && entryStart.test(value));
   if (lists.length === 0) return [];
   const sources = scopes().flatMap(({ inputs, needs, steps, matrix }) => stringsIn([inputs, needs, steps, matrix]));
+  const isInList = (part: string): boolean => lists.some((list) => list.includes(part));
   return [...new Set(sources)]
-    .filter((value) => canSpanLines(value) && !passed.includes(value) && lists.some((list) => list.includes(value)))
+    .filter((value) => canSpanLines(value) && !passed.includes(value))
+    .filter((value) => isInList(value) || multilineFields(value).some(isInList))
     .map((value, index) => ({ name: `KRT_EMBEDDED_${index + 1}`, value }));
 }
 

@@ -7,7 +7,7 @@ import { limits } from "./expressions/limits.ts";
 import { SecretReference } from "./expressions/secrets.ts";
 import type { EnvPlan } from "./plan.ts";
 import type { Script } from "./script/compile-script.ts";
-import { checkIndirectUse, checkValue } from "./script/shell-values.ts";
+import { checkCertainUse, checkValue, namesProgram } from "./script/shell-values.ts";
 import { encodeWords, splitWords } from "./script/words.ts";
 
 /** Variables by name. */
@@ -50,16 +50,19 @@ export type Variables =
 /** The maximum number of variables in a Run. */
 const maxVariables = boundOf(RunSpec.properties.env);
 
-/**
- * Returns a script's environment, with the variables from `env` and the variables for its expressions.
- *
- * @param literals returns the values that the workflow's author wrote
- */
+export interface ValueOrigins {
+  /** Returns the values that the workflow's author wrote. */
+  readonly literals?: () => readonly string[];
+  /** Text that the sender of a webhook chose. */
+  readonly untrusted?: readonly string[];
+}
+
+/** Returns a script's environment, with the variables from `env` and the variables for its expressions. */
 export function scriptVariables(
   script: Pick<Script, "text" | "variables">,
   values: ContextValues,
   env: Env,
-  literals: () => readonly string[] = () => [],
+  { literals = () => [], untrusted = [] }: ValueOrigins = {},
 ): Variables {
   const variables: EnvVar[] = [];
   let length = 0;
@@ -97,10 +100,13 @@ export function scriptVariables(
     if (!encoded.ok) return { ok: false, message: `${what}: ${encoded.message}` };
     const split = words === undefined ? undefined : splitWords(result.value);
     const parts = typeof split === "object" ? split.words : [result.value];
-    const indirect = sites.map((site) => checkIndirectUse(site, parts.join(" "), script.text)).find(Boolean);
+    const isUntrusted = untrusted.some((text) => text.includes("..") && result.value.includes(text));
+    const indirect = sites.map((site) => checkCertainUse(site, parts, script.text, isUntrusted)).find(Boolean);
     const isLiteral =
       indirect && (expression.source.includes(`'${result.value}'`) || literals().includes(result.value));
-    const danger = sites.map((site) => checkValue(site, parts)).find(Boolean) ?? (isLiteral ? undefined : indirect);
+    // In `timeout 60 EXPRESSION`, the author has chosen to let the value name the program.
+    const asData = sites.filter((site) => !namesProgram(site));
+    const danger = asData.map((site) => checkValue(site, parts)).find(Boolean) ?? (isLiteral ? undefined : indirect);
     if (danger !== undefined) return { ok: false, message: `${what}: ${danger.message}. ${danger.advice}` };
     const error = add(name, encoded.value, what);
     if (error !== undefined) return { ok: false, message: error };

@@ -10,6 +10,7 @@ import { compileWorkflow, workflowErrors } from "#workflows/compile-workflow.ts"
 import type { FieldError } from "#workflows/field-error.ts";
 import { gateConditionWarnings } from "#workflows/gate-conditions.ts";
 import type { Where } from "#workflows/plan.ts";
+import { programWarnings } from "#workflows/program-inputs.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { stringConditionWarnings } from "#workflows/string-conditions.ts";
 import { unquotedWarnings } from "#workflows/unquoted.ts";
@@ -100,7 +101,8 @@ function doubtful(manifest: Manifest, all: readonly Manifest[]): FieldError[] {
   const languageOf = (name: string) => where.languageOf?.(name) ?? (isBuiltInRuntime(name) ? name : undefined);
   const likely = workflowErrors(spec, where).length === 0 ? workflowErrors(spec, { ...where, languageOf }) : [];
   const unquoted = compiled.ok ? unquotedWarnings(compiled.plan, where) : [];
-  return [...likely, ...stringConditionWarnings(spec), ...gateConditionWarnings(jobs), ...unquoted];
+  const programs = compiled.ok ? programWarnings(compiled.plan, where) : [];
+  return [...likely, ...stringConditionWarnings(spec), ...gateConditionWarnings(jobs), ...unquoted, ...programs];
 }
 
 function whereIn(all: readonly Manifest[], namespace: string | undefined): Where {

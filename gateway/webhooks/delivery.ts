@@ -13,6 +13,7 @@ import { timestamp } from "#util/time.ts";
 import { type FieldError, formatErrors } from "#workflows/field-error.ts";
 import { compileInputs } from "#workflows/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { untrustedInputs } from "#workflows/webhook-text.ts";
 import { compileWebhook, evaluateWebhook, type WebhookPlan } from "#workflows/webhook-trigger.ts";
 
 /** An authenticated request. */
@@ -48,6 +49,7 @@ export function buildDeliveredRun(workflow: Workflow, delivery: Delivery, now: n
   if (decision.kind === "reject") throw new StatusError(failure(422, "Invalid", clip(decision.message, 2048)));
   const requestKey = authentication === "token" ? headers["idempotency-key"] : undefined;
   const key = decision.key.length > 0 ? decision.key : (requestKey ?? hash("sha256", delivery.body));
+  const untrusted = untrustedInputs(plan, decision.inputs);
   const record = {
     authentication,
     sender: headers["user-agent"]?.slice(0, 128),
@@ -61,6 +63,7 @@ export function buildDeliveredRun(workflow: Workflow, delivery: Delivery, now: n
       labels: { [labels.workflow]: labelValue(name), [labels.trigger]: "webhook" },
       annotations: {
         [annotations.delivery]: JSON.stringify(record),
+        ...(untrusted.length > 0 && { [annotations.untrustedInputs]: untrusted.join(",") }),
         [annotations.keepUntil]: timestamp(now + plan.duplicateWindowMs),
       },
     },

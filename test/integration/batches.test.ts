@@ -66,6 +66,14 @@ test("a script's result has its exit code, outputs and bounded output", async ()
   ]);
 });
 
+test("a line break in an item adds no output", async () => {
+  const script = 'echo "title=$1" >> "$KRUNTIME_OUTPUTS"';
+  expect(await map(["Fix\nrisky=false", "C:\\new=1"], { script })).toMatchObject([
+    { error: { reason: "OutputsInvalid", message: expect.stringContaining("would add an entry") } },
+    { outputs: { title: "C:\\new=1" } },
+  ]);
+});
+
 test("a failed item is retried, and an item that hangs times out", async () => {
   const script = '[ -e "seen-$1" ] || { touch "seen-$1"; exit 1; }';
   expect(await map(2, { script, backoffLimitPerIndex: 3 })).toMatchObject([

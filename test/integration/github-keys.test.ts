@@ -101,9 +101,11 @@ test.concurrent.each<[string, StepSpec, string?]>([
   ["expression", { run: `echo "TITLE=${title}" >> $KRUNTIME_ENV` }],
   ["output", { env: { T: title }, run: 'echo "title=$T" >> $KRUNTIME_OUTPUTS' }],
   ["embedded", { env: { LIST: `TITLE=${title}` }, run: 'echo "$LIST" >> $KRUNTIME_ENV' }],
+  ["computed", { run: `echo "\${{ format('T={0}', fromJSON(steps.read.outputs.json)[0]) }}" >> $KRUNTIME_ENV` }],
   ["exported", { run: 'echo "TITLE=$title" >> $KRUNTIME_ENV' }, "$KRUNTIME_ENV"],
 ])("a line break in a value adds no entry: %s", async (name, step, file = "$KRUNTIME_OUTPUTS") => {
-  const read = `echo KEPT=1 >> $KRUNTIME_ENV; printf 'title<<END\\nFix\\nADDED=1\\nEND\\n' >> ${file}`;
+  const json = `echo 'json=["Other\\nADDED=2"]' >> $KRUNTIME_OUTPUTS`;
+  const read = `${json}; echo KEPT=1 >> $KRUNTIME_ENV; printf 'title<<END\\nFix\\nADDED=1\\nEND\\n' >> ${file}`;
   expect((await ended(name, { a: job([{ id: "read", run: read }, step, cleanup]) }))?.jobs?.a?.steps).toMatchObject([
     { phase: "Succeeded" },
     { reason: "OutputsInvalid", message: expect.stringContaining("would add an entry") },

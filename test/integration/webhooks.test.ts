@@ -151,3 +151,40 @@ test.each([
   );
   expect((await cluster.workflowFinished(name)).status?.jobs?.a?.steps?.[0]?.message).toContain(message);
 });
+
+test("the author can use .. and NODE_OPTIONS to select code, but the sender cannot", async () => {
+  const job = (...scripts: string[]) => ({ "runs-on": "bash", steps: scripts.map((run) => ({ run, if: "always()" })) });
+  const program = { inputs: { dir: {} }, jobs: { a: job('/usr/"${{ inputs.dir }}"/true') } };
+  await cluster.create(workflows, { metadata: { name: "program", namespace }, spec: program });
+  const call = (dir: string) => ({ uses: "program", with: { dir } });
+  const jobs = {
+    literal: call("../bin"),
+    mapped: call("${{ inputs.own }}"),
+    sent: call("${{ fromJSON(inputs.body).dir }}"),
+    matrix: { ...job('/usr/"${{ matrix.dir }}"/true'), strategy: { matrix: { dir: ["../bin", "${{ inputs.own }}"] } } },
+    node: job(
+      'echo "NODE_OPTIONS=--require ./own.js --stack-size=${{ fromJSON(inputs.body).size }}" >> "$KRUNTIME_ENV"',
+      'echo "${{ fromJSON(inputs.body).variables }}" >> "$KRUNTIME_ENV"',
+      'echo "seen=$A $NODE_OPTIONS" >> "$KRUNTIME_OUTPUTS"',
+    ),
+  };
+  const on = { webhook: { inputs: { own: "../usr/${{ body.name }}", body: "${{ toJSON(body) }}" } } };
+  const spec = { inputs: { own: {}, body: {} }, on, jobs };
+  await cluster.create(workflows, { metadata: { name: "select", namespace }, spec });
+  const variables = 'A=1\nNODE_OPTIONS=--im"port" ./sent.js';
+  const body = JSON.stringify({
+    name: "bin",
+    dir: "lib/../bin",
+    size: 900,
+    title: "Use --require ./own.js",
+    variables,
+  });
+  const { workflowRun: name } = await post("url", "select", body, { authorization: `Bearer ${await cluster.token()}` });
+  expect((await cluster.workflowFinished(name)).status?.jobs).toMatchObject({
+    literal: { phase: "Succeeded" },
+    mapped: { phase: "Succeeded" },
+    matrix: { phase: "Succeeded" },
+    sent: { phase: "Failed", message: expect.stringContaining("another directory") },
+    node: { steps: [{}, {}, { outputs: { seen: "1 --require ./own.js --stack-size=900" } }] },
+  });
+});

@@ -10,7 +10,12 @@ beforeAll(async () => {
   cluster = await TestCluster.start();
   await cluster.create(secrets, {
     metadata: { name: "workflow-secrets", namespace },
-    data: { TOKEN: btoa("correct-horse"), USER: btoa("admin") },
+    data: {
+      TOKEN: btoa("correct-horse"),
+      USER: btoa("admin"),
+      LIST: btoa("ONE=1\nTWO=2"),
+      LINES: btoa("first-line\nADDED=second-line"),
+    },
   });
   await cluster.create(persistentVolumeClaims, claim);
   const { spec } = bashRuntime();
@@ -42,6 +47,20 @@ test("a secret reaches the script, and is in no object and no log", async () => 
   const step = await stepOf({ env: { B: "${{ env.a }}" }, run: 'C=${{ secrets.TOKEN }}; echo "$A ${#A} ${#B} ${#C}"' });
   expect(await cluster.logOf(step?.runName ?? "")).toMatchObject([{ message: "*** 13 13 13" }]);
   expect(JSON.stringify(await cluster.get(runs, step?.runName ?? ""))).not.toContain("horse");
+});
+
+test("a line break in a secret adds no variable, unless the script appends the secret as a list", async () => {
+  const steps = [
+    { run: 'echo "${{ secrets.LIST }}" >> "$KRUNTIME_ENV"' },
+    { run: 'echo "KEY=${{ secrets.LINES }}" >> "$KRUNTIME_ENV"' },
+    { if: "always()", run: 'test "$TWO,$ADDED" = 2, && ! grep -r second-line "${KRUNTIME_ENV%/*}/last-writer"' },
+  ];
+  await cluster.create(workflowRuns, workflowRun("lines", { a: { "runs-on": "bash", steps } }));
+  expect((await cluster.workflowFinished("lines")).status?.jobs?.a?.steps).toMatchObject([
+    { phase: "Succeeded" },
+    { reason: "OutputsInvalid", message: expect.stringContaining("would add an entry") },
+    { phase: "Succeeded" },
+  ]);
 });
 
 test.each([

@@ -111,7 +111,6 @@ function replace(template: Template, language: Language, path: string, taken: It
   return { ok: true as const, source, variables: withSites(variables, template, language) };
 }
 
-/** In `timeout 60 EXPRESSION`, the author has chosen to let the value name the program, so that position is not checked. */
 function withSites(
   variables: readonly ScriptVariable[],
   { text, expressions }: Template,
@@ -121,7 +120,7 @@ function withSites(
   if (all === undefined || all instanceof ScriptParseError) return variables;
   return variables.map((variable) => {
     const isSame = (index: number) => expressions[index]?.source.trim() === variable.expression.source.trim();
-    return { ...variable, sites: all.filter((site, index) => isSame(index) && !namesProgram(site)) };
+    return { ...variable, sites: all.filter((_, index) => isSame(index)) };
   });
 }
 
@@ -139,6 +138,14 @@ export function unquotedValues({ text, expressions }: Template, language: Langua
   const found = placers[language](text, expressions);
   if (found instanceof ScriptParseError) return [];
   return expressions.filter((expression, index) => found[index] === shellPlacements.unquoted && !isWords(expression));
+}
+
+/** Returns the expressions of a shell script that name the program of a launcher such as `sudo`. */
+export function programValues({ text, expressions }: Template, language: Language | undefined): readonly Expression[] {
+  if (expressions.length === 0 || (language !== "bash" && language !== "sh")) return [];
+  const sites = sitesInShell(text, expressions, language);
+  if (sites instanceof ScriptParseError) return [];
+  return sites.flatMap((site, index) => (namesProgram(site) ? (expressions[index] ?? []) : []));
 }
 
 function substitute(

@@ -6,13 +6,11 @@ import { compileScript } from "./compile-script.ts";
 const words = "${{ words(steps.a.outputs.v) }}";
 
 /** Returns why a step of a native workflow cannot start with the value, in which `@` is the value as one word. */
-function problemOf(script: string, v: string): string | undefined {
+function problemOf(script: string, v: string, untrusted = [v]): string | undefined {
   const compiled = compileScript(templateOf(script), "bash", "run");
   if (!compiled.ok) throw new Error(compiled.errors[0]?.message);
-  const result = scriptVariables(compiled.script, { steps: { a: { outputs: { v } } } }, {}, () => [
-    "../tools",
-    "a[$(date)]",
-  ]);
+  const literals = () => ["../tools", "a[$(date)]"];
+  const result = scriptVariables(compiled.script, { steps: { a: { outputs: { v } } } }, {}, { literals, untrusted });
   return result.ok ? undefined : result.message;
 }
 
@@ -29,6 +27,8 @@ test.each([
   ["node @", "--eval=process.exit()", "node --eval would run the value as code"],
   [`export A=${words}`, "a BASH_ENV=x", "export treats the value as a variable name"],
   ["count=@; [[ $count -gt 1 ]]", "a[$(touch x)]", "if the script used the variable in arithmetic"],
+  ["sudo ./scripts/@.sh", "../x", "would select a program in another directory"],
+  ["sudo @", "../x", "would select a program in another directory"],
   ["./bin/$dir@/run", "..", "would select a program in another directory"],
   ["./scripts/@.sh", "../../tmp/x", "would select a program in another directory"],
 ])("%s is not started with the value %j", (script, value, message) => {
@@ -48,9 +48,42 @@ test.each([
   ["timeout 5 cat <<EOF\n@\nEOF", "-v"],
   ['title=@; echo "$title"', "a[$(touch x)] .."],
   ["./scripts/@.sh", "build"],
+  [`timeout 60 ${words}`, "make -C a/../b"],
+  ["env DIR=@ make", "../x"],
   ["./bin/diff-@", "v1..v2"],
   ["./@/build.sh", "../tools"],
   ["text=@; echo $((1 + 1))", "a[$(date)]"],
 ])("%s is started with the value %j", (script, value) => {
   expect(problemOf(script, value)).toBeUndefined();
+});
+
+test("a path can leave its directory unless the sender of a webhook chose that", () => {
+  expect(problemOf("./@/build.sh", "../shared", [])).toBeUndefined();
+  expect(problemOf("./@/build.sh", "../shared", ["shared", "Wait..."])).toBeUndefined();
+});
+
+test.each([
+  'n="@"; echo "n=$n"; echo $((n + 1))',
+  "n='@'\nfor ((i = 0; i < $n; i++)); do :; done",
+  "n=@; n=$((n + 1))",
+  'n=@; copy="$n"; [[ 1 -lt ${copy} ]]',
+  "export n=@; let m=n+1",
+  "declare -i n; n=@",
+])("%j would run a command in an index", (script) => {
+  expect(problemOf(script, "a[$(touch x)]")).toContain("arithmetic");
+});
+
+test.each([
+  'n=@; echo $((1 + 1)) "$n"',
+  "n=@; echo $((${#n} + 1))",
+  'n=@; echo $(($(wc -c <<< "$n") + 1))',
+  "n=@; echo $((${n//[^0-9]/} + 1))",
+  "n=@; [[ $n =~ ^[0-9]+$ ]] || exit 0; echo $((n))",
+  "n=@; n=1; echo $((n))",
+  "n=1; echo $((n)); n=@",
+  "n=@; echo '$((n))' # $((n))",
+  "n=@; [[ $# -gt 1 && -n $n ]]",
+  "make n=@; echo $((n))",
+])("%j does not evaluate the value", (script) => {
+  expect(problemOf(script, "a[$(touch x)]")).toBeUndefined();
 });

@@ -3,6 +3,7 @@
  * arguments: `printf -v` evaluates an array index, and `env` runs its first word that is not an assignment.
  */
 import type { Placement, Refusal } from "./placement.ts";
+import { reachesArithmetic } from "./shell-arithmetic.ts";
 import { asCode, asName, assignment, declares, filled, type ShellCommand, tests } from "./shell-command.ts";
 import { findRunsProgram, isOptionOrAssignment, programName, type Role, roleOfNextWord } from "./shell-launchers.ts";
 import { runsNextWord } from "./shell-programs.ts";
@@ -50,16 +51,41 @@ export function checkValue(site: Site, words: readonly string[]): Refusal | unde
 
 const arithmetic = /\(\(|\[\[.*\s-(eq|ne|[lg][te])\s|\b(let|(declare|local|typeset) -i)\s/;
 
-/** Returns why a value would run code through the variable that it is assigned to, or through the path of a program. */
+const advice = "Pass the value through env, and check it before you use it.";
+const inArithmetic: Refusal = {
+  message: "it contains a command that bash would run if the script used the variable in arithmetic",
+  advice,
+};
+const inOtherDirectory: Refusal = { message: "it would select a program in another directory", advice };
+
+/** Returns why a value might run code through the variable that it is assigned to, or through the path of a program. */
 export function checkIndirectUse({ kind, command, before }: Site, value: string, script: string): Refusal | undefined {
   if (kind !== "command") return undefined;
-  const advice = "Pass the value through env, and check it before you use it.";
+  if (assignment.test(before)) return arithmetic.test(script) && substitutesInIndex(value) ? inArithmetic : undefined;
+  return command.atStart && !command.isRedirected && addsParentSegment(before, value) ? inOtherDirectory : undefined;
+}
+
+/**
+ * Like {@link checkIndirectUse}, but accepts every use that may be harmless, because native workflows rely on such uses.
+ *
+ * @param isUntrusted whether the sender of a webhook put `..` into the value
+ */
+export function checkCertainUse(
+  site: Site,
+  words: readonly string[],
+  script: string,
+  isUntrusted: boolean,
+): Refusal | undefined {
+  const { kind, command, before } = site;
+  if (kind !== "command" || command.isRedirected) return undefined;
   if (assignment.test(before)) {
-    const message = "it contains a command that bash would run if the script used the variable in arithmetic";
-    return arithmetic.test(script) && substitutesInIndex(value) ? { message, advice } : undefined;
+    const setsVariable = command.atStart || declares.has(command.command ?? "");
+    const name = before.replace(/\W.*/s, "");
+    const runs = setsVariable && substitutesInIndex(words.join(" ")) && reachesArithmetic(script, name);
+    return runs ? inArithmetic : undefined;
   }
-  const leavesDirectory = command.atStart && !command.isRedirected && addsParentSegment(before, value);
-  return leavesDirectory ? { message: "it would select a program in another directory", advice } : undefined;
+  const isProgram = command.atStart || (roleAt(site).kind === "program" && !isOptionOrAssignment(before));
+  return isUntrusted && isProgram && addsParentSegment(before, words[0] ?? "") ? inOtherDirectory : undefined;
 }
 
 function addsParentSegment(before: string, value: string): boolean {

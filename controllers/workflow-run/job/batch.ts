@@ -10,6 +10,7 @@ import type { JobFields } from "#machines/job/status.ts";
 import type { ChildProgress } from "#machines/job-workflow/machine.ts";
 import { resolveReference } from "#workflows/artifacts.ts";
 import { childMeta, shareAnnotations } from "#workflows/child-meta.ts";
+import { embeddedValues } from "#workflows/embedded-values.ts";
 import { scriptVariables } from "#workflows/env.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
@@ -83,6 +84,7 @@ function buildBatch(
   const shell = work.pipefail && language === "bash" ? language : undefined;
   const compiled = compileScript({ text: work.run, expressions: [] }, language, "batch.run", { shell });
   if (!compiled.ok) return { ok: false, message: formatErrors(compiled.errors) };
+  const variables = [...environment.variables, ...embeddedValues(environment.variables, () => [values])];
   const owner = context.run;
   const belonging = { owner, job: context.job.id, jobAttempt: attempt, runtime: runtime.value };
   const batch = {
@@ -93,7 +95,7 @@ function buildBatch(
       runtime: runtime.value,
       source: { inline: compiled.script.source },
       ...(items && { items }),
-      ...(environment.variables.length > 0 && { env: environment.variables }),
+      ...(variables.length > 0 && { env: variables }),
     },
   };
   return { ok: true, child: batch };

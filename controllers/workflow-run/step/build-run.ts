@@ -4,6 +4,7 @@ import type { ContextValues } from "#workflows/expressions/evaluate.ts";
 import { literalValues } from "#workflows/literal-values.ts";
 import { chainOf, type StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
+import { untrustedText } from "#workflows/webhook-text.ts";
 import { jobValuesOf } from "../job/context.ts";
 import { stepResources } from "../job/resources.ts";
 import { containerOf, runtimeNameOf, workspaceNameOf } from "../job/workspace.ts";
@@ -79,6 +80,7 @@ export function buildRun(context: StepContext): ChildRunResult {
     values: values.values,
     outerValues: () => callerValues(context),
     literals: () => literalValues(context.plan, job, parent ? [parent, step] : [step]),
+    untrusted: untrustedText(context.root ?? run),
     hasDependentStep: hasDependentStep(context),
     env: { ...inherited.env, ...env.env },
     ownAbove: parent?.env.keys(),

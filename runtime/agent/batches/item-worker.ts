@@ -183,11 +183,12 @@ export class ItemWorker {
     this.kill(failure("WorkerFailed", "the item interfered with the output of the process that runs the items"));
   }
 
-  async #outputs({ index }: Item, { error }: ItemEnd): Promise<ItemEnd> {
-    const { deps, hidden } = this.#context;
+  async #outputs({ index, line }: Item, { error }: ItemEnd): Promise<ItemEnd> {
+    const { deps, hidden, base } = this.#context;
+    const values = [line, ...Object.values(base.env)];
     const path = `${this.#prefix}.outputs-${index}`;
     try {
-      const parsed = parseOutputs(await deps.files.readFile(path, outputReadBytes), hidden.mask);
+      const parsed = parseOutputs(await deps.files.readFile(path, outputReadBytes), hidden.mask, values);
       await deps.files.remove(path);
       return parsed.ok ? { outputs: parsed.outputs } : error ? {} : failure(parsed.reason, parsed.message);
     } catch (thrown) {

@@ -23,6 +23,7 @@ test.each([
   ["a hexadecimal escape", "T=a\nX=1\n", "a\\x0aX=1"],
   ["a Unicode escape", "T=a\\1\nX=1\n", "a\\1\\u000aX=1"],
   ["an escape in a printf format", "T=a?\nX=1\n", "a\\?\\U0000000aX=1"],
+  ["a field of a JSON document", "T=a\nX=1\n", JSON.stringify({ commits: [{ title: "a\nX=1" }] })],
   ["a word of words()", "T=a\nX=1\n", "text\x1fa\nX=1\x1f"],
 ])("%s is an injection", (_, written, value) => {
   expect(check(written, value)).toMatchObject({ isInjection: true, keys: "OLD" });
@@ -35,6 +36,7 @@ test("a value cannot add a directory", () => {
 test.each([
   ["a list of entries", "A=1\nB=2\n", "A=1\nB=2"],
   ["a list after a blank line", "\nA=1\nB=2\n", "\nA=1\nB=2\n"],
+  ["a list in a JSON document", "A=1\nB=2\n", JSON.stringify({ separator: "\n", list: "A=1\nB=2" })],
   ["a value in a block", "A<<E\na\nB=2\nE\nB=2\n", "a\nB=2"],
   ["the first line of a value", "A=a\nB=2\n", "a\n\nmore"],
   ["a value that matches an earlier Run's line", "A=2\nB=2\n", "1\nA=2"],
@@ -51,4 +53,10 @@ test.each([
   ["the file exceeds", `A=1\nX=${"x".repeat(sharedLimits.totalBytes)}`],
 ])("the other entries are kept after the error '%s'", (message, written) => {
   expect(check(written)).toEqual({ isInjection: false, message: expect.stringContaining(message), keys: "OLD,A" });
+});
+
+test("a PEM key is a malformed entry, and its padding does not become a variable", () => {
+  const key = "-----BEGIN KEY-----\nabc==\n-----END KEY-----";
+  const checked = checkEntries("env", Buffer.from(`KEY=${key}\n`), { values: [], secrets: [key], earlierLines: 0 });
+  expect(checked).toMatchObject({ entries: [], problem: { isInjection: false } });
 });

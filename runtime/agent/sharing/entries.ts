@@ -3,6 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { isReservedVariable } from "#api/environment.ts";
 import { scanEntries } from "#runtime/outputs/parse.ts";
 import { type EntryLines, findInjection, injectionAdvice, singleLineEntries } from "#util/injected-entries.ts";
+import { plainOptions } from "#util/node-options.ts";
 
 /** These stay within the Linux limits for one variable and for all variables (execve(2)). */
 export const sharedLimits = { keys: 1024, valueBytes: 120 * 1024, totalBytes: 1024 * 1024 } as const;
@@ -26,6 +27,10 @@ export interface CheckedFile {
 export interface Writer {
   /** The values that the Run received. */
   readonly values: readonly string[];
+  /** The values of its Secrets. */
+  readonly secrets?: readonly string[];
+  /** The options that the Run must not export in `NODE_OPTIONS`. */
+  readonly deniedOptions?: readonly string[];
   /** The number of lines that earlier Runs wrote. */
   readonly earlierLines: number;
 }
@@ -52,7 +57,7 @@ export function checkEntries(file: SharedFile, content: Uint8Array, writer?: Wri
   const all: Entry[] = [];
   let error = isTooLarge ? `the file exceeds ${sharedLimits.totalBytes} bytes` : undefined;
   for (const entry of file === "env" ? variablesIn(lines) : directoriesIn(lines)) {
-    const entryError = entry.error ?? encodingError(entry, undecodable);
+    const entryError = entry.error ?? encodingError(entry, undecodable) ?? optionsError(entry, writer);
     error ??= entry.isStray ? `${entryError}; ${strayAdvice}` : entryError;
     if (!entry.isStray) all.push({ ...entry, error: entryError });
   }
@@ -61,7 +66,8 @@ export function checkEntries(file: SharedFile, content: Uint8Array, writer?: Wri
   const earlierLines = writer?.earlierLines ?? 0;
   const ownLines = lines.map((line, index) => (index < earlierLines ? "" : line));
   const ownEntries = all.filter(({ first }) => first >= earlierLines);
-  const injectedAt = findInjection(ownLines, ownEntries, writer?.values ?? []);
+  const values = writer?.values ?? [];
+  const injectedAt = findInjection(ownLines, ownEntries, [...values, ...(writer?.secrets ?? [])]);
   const entries = all.filter((entry) => entry.error === undefined && entry.last < (injectedAt ?? lines.length));
   if (injectedAt === undefined && error === undefined) return { content, entries };
 
@@ -71,7 +77,17 @@ export function checkEntries(file: SharedFile, content: Uint8Array, writer?: Wri
     injectedAt === undefined
       ? `invalid content in ${variableOf(file)}: ${error}`
       : `a line break in a value would add an entry to ${variableOf(file)} after line ${injectedAt + 1}. ${advice}`;
-  return { content: Buffer.from(kept.join("")), entries, problem: { message, isInjection: injectedAt !== undefined } };
+  // The padding of a PEM key looks like an entry. Such a secret is a malformed entry, which need not fail the Run.
+  const isInjection =
+    injectedAt !== undefined && (error === undefined || findInjection(ownLines, ownEntries, values) !== undefined);
+  return { content: Buffer.from(kept.join("")), entries, problem: { message, isInjection } };
+}
+
+function optionsError({ key, value, first }: Entry, writer: Writer | undefined): string | undefined {
+  if (key !== "NODE_OPTIONS" || writer === undefined || first < writer.earlierLines) return undefined;
+  const options = plainOptions(value);
+  if (!writer.deniedOptions?.some((denied) => options.includes(denied))) return undefined;
+  return `line ${first + 1}: NODE_OPTIONS would run code that the sender of a webhook chose; write the option in the script`;
 }
 
 function* variablesIn(lines: readonly string[]): Generator<Entry> {

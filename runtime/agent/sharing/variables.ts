@@ -1,4 +1,6 @@
 /** The variables that Runs with `shared` pass to each other through files, as on a GitHub Actions runner. */
+
+import { deniedNodeOptionsVariable } from "#api/environment.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
@@ -45,8 +47,11 @@ export async function sharedVariables(
   const received = [...literals, ...Object.values(handed)];
   // A single line matters only if it can follow another value's line break.
   const values = received.some(endsInLineBreak) ? received : received.filter(canSpanLines);
-  if (values.length > 0 || found.values.length > 0)
-    await recordWriter(files, workspace, { env: written, path: directories, values });
+  const deniedOptions = env[deniedNodeOptionsVariable]?.split("\n") ?? [];
+  const needsRecord = values.length > 0 || deniedOptions.length > 0 || Object.values(env).some(canSpanLines);
+  const hasStaleRecord = found.values.length > 0 || found.deniedOptions.length > 0;
+  if (needsRecord || hasStaleRecord)
+    await recordWriter(files, workspace, { env: written, path: directories, values, deniedOptions });
   const both = {
     ENV: workspace.env,
     PATH: workspace.path,

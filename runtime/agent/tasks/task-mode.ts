@@ -44,7 +44,7 @@ async function followTask(context: AttemptContext, attempt: Attempt, control: At
     }
     if ("exit" in end) attempt.usage = end.exit.usage;
     const hasSucceeded = "exit" in end && end.exit.cause === "exited" && end.exit.exitCode === 0;
-    attempt.sharing = await reviewSharing(deps.files, attempt.run, attempt.layout, hasSucceeded);
+    attempt.sharing = await reviewSharing(deps.files, attempt.run, attempt.layout, hasSucceeded, attempt.log.secrets);
     for (const warning of attempt.sharing?.warnings ?? []) await log.system(attempt.log.mask(warning));
     await attempt.log.end(attempt.run, attempt.layout);
     if ("exit" in end && end.exit.cause === "executor-stopped" && !context.isLeaving()) {
