@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { calmWorld } from "./calm-world.ts";
+import { retryRules } from "./guarantees/retries.ts";
 import { namespace } from "./world.ts";
 
 test("a calling job does not appear to start before its dependency has ended", async () => {
@@ -20,6 +21,7 @@ test("a calling job does not appear to start before its dependency has ended", a
 test("the guarantees let a called run keep its steps after cleanup if the Retry sets ignoreCleanup", async () => {
   using calm = await calmWorld({}, 10);
   const { user } = calm.world;
+  calm.world.addRules(retryRules(calm.world));
   const work = { "runs-on": "bash", steps: [{ run: "sim lasts 10" }, { run: "sim exits 3" }] };
   const report = { "runs-on": "bash", needs: ["work"], if: "failure()", steps: [{ run: "sim lasts 10" }] };
   await user.of(workflows).create({ metadata: { name: "inner", namespace }, spec: { jobs: { work, report } } });
