@@ -23,6 +23,6 @@ function eventOf(
   const image = move.previousImage ? `, whose image is no longer ${move.previousImage}` : "";
   const progress = savedFiles
     ? `saved its files and released its Pod (${move.reason})`
-    : `continues on a new Pod${image}`;
+    : `is restoring its files on a new Pod${image}`;
   return { type: "Normal", reason: "JobMoved", message: `job ${id} ${progress}` };
 }
