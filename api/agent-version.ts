@@ -2,9 +2,11 @@
  * After an upgrade, the Pods of the previous release keep running until they are replaced. Their agents ignore the fields of a Run
  * that they do not know, so each new field needs a minimum version here.
  */
+
 import type { Run } from "./kinds/run.ts";
 import { annotations } from "./labels.ts";
 import { podContainers } from "./pod-layout.ts";
+import { parseArchive } from "./workspace-archive.ts";
 
 export const agentVersions = {
   tasks: 1,
@@ -32,8 +34,14 @@ export const agentVersions = {
   retrySelection: 7,
   /** Saves and restores workspaces. */
   savedWorkspaces: 7,
+  /** Restores version 2 of saved workspaces. */
+  exactWorkspaces: 8,
   current: 8,
 } as const;
+
+/** An older agent would reject the archive, or would ignore `restoreFrom` and create an empty directory. */
+export const agentVersionToRestore = (archive: string): number =>
+  parseArchive(archive).version === 1 ? agentVersions.savedWorkspaces : agentVersions.exactWorkspaces;
 
 interface Container {
   readonly name: string;

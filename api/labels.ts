@@ -113,6 +113,8 @@ export const annotations = {
   diskReport: "kruntimes.io/disk-report",
   /** Set to `true` on a Runtime Pod whose disk is nearly full. */
   diskPressure: "kruntimes.io/disk-pressure",
+  /** On a Runtime Pod, the free and total bytes for restores and downloads, as `FREE/TOTAL`. */
+  diskSpace: "kruntimes.io/disk-space",
   /** On the ReplicaSet of an isolated Pod, the UID of the only workspace that can use the Pod. */
   reservedFor: "kruntimes.io/reserved-for",
   /** On the Lease of a Runtime Pod, the address and certificate of its agent, as JSON. */

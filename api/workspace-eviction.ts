@@ -18,6 +18,8 @@ export interface DiskReport {
   readonly pressure: boolean;
   /** The UIDs of the workspaces to delete, at most {@link maxEvictions}. */
   readonly evict: readonly string[];
+  /** The space for downloads, if it has a limit. See `disk-space.ts`. */
+  readonly space?: string;
 }
 
 export const maxEvictions = 200;

@@ -1,5 +1,7 @@
 /** Reads what agents report in the Leases of their Pods. */
+
 import type { ConfinementReport } from "#api/confinement.ts";
+import { parseSpace } from "#api/disk-space.ts";
 import { annotations } from "#api/labels.ts";
 import { type DiskReport, maxEvictions } from "#api/workspace-eviction.ts";
 import type { Lease } from "#kube/builtin.ts";
@@ -17,7 +19,11 @@ export function confinementReportOf(lease: Lease | undefined, podUid: string): C
 }
 
 export function diskReportOf(lease: Lease | undefined, podUid: string): DiskReport {
-  const { pressure, evict } = reportIn(lease, podUid, annotations.diskReport);
+  const { pressure, evict, space } = reportIn(lease, podUid, annotations.diskReport);
   const uids: unknown[] = Array.isArray(evict) ? evict.slice(0, maxEvictions) : [];
-  return { pressure: pressure === true, evict: uids.filter((uid) => typeof uid === "string") };
+  return {
+    pressure: pressure === true,
+    evict: uids.filter((uid) => typeof uid === "string"),
+    ...(typeof space === "string" && parseSpace(space) && { space }),
+  };
 }

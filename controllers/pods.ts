@@ -1,3 +1,4 @@
+import { type PodSpace, parseSpace } from "#api/disk-space.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import { disruptionOf } from "#kube/pod-disruption.ts";
@@ -25,6 +26,10 @@ export const isDraining = (pod: Pod): boolean => pod.metadata.annotations?.[anno
 /** Whether the Pod's disk is too full for new work. */
 export const hasDiskPressure = (pod: Pod): boolean =>
   pod.metadata.annotations?.[annotations.diskPressure] !== undefined;
+
+/** Returns undefined if the Pod has not reported a limit on its disk space. */
+export const spaceOf = (pod: Pod): PodSpace | undefined =>
+  parseSpace(pod.metadata.annotations?.[annotations.diskSpace]);
 
 /** Returns when the Pod's node was cordoned (RFC 3339), or undefined if the Pod is not marked as cordoned. */
 export function cordonTimeOf({ metadata: { annotations: marks = {} } }: Pod): string | undefined {

@@ -1,8 +1,10 @@
 /** Chooses the Pod of a Pending workspace, or explains why there is none yet. */
-import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
+
+import { agentVersionOf, agentVersionToRestore } from "#api/agent-version.ts";
+import { hasSpaceFor, restoreBytesOf } from "#api/disk-space.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { awaitsFirstRun } from "#api/workspace-binding.ts";
-import { isDraining, isReady } from "#controllers/pods.ts";
+import { isDraining, isReady, spaceOf } from "#controllers/pods.ts";
 import { maxUpdateWaitMs } from "#controllers/scheduler/up-to-date.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
@@ -33,15 +35,20 @@ export function choosePod(state: BindingState & ReconcileTime): Pod | undefined 
   const pod = awaitsFirstRun(workspace)
     ? candidates.find(({ metadata }) => nominatedPodUIDs.includes(metadata.uid))
     : podByHash(state);
-  if (pod === undefined) return undefined;
-  // An older agent would ignore `restoreFrom`, and create an empty directory.
-  if (workspace.spec.restoreFrom && agentVersionOf(pod) < agentVersions.savedWorkspaces) return undefined;
+  if (pod === undefined || !canRestore(pod, workspace)) return undefined;
   const created = parseTime(workspace.metadata.creationTimestamp) ?? 0;
   return areOutdated && !hasPassed(created + maxUpdateWaitMs) ? undefined : pod;
 }
 
+const canRestore = (pod: Pod, { spec: { restoreFrom } }: PersistentWorkspace): boolean =>
+  restoreFrom === undefined || agentVersionOf(pod) >= agentVersionToRestore(restoreFrom.archive);
+
+const hasSpace = (pod: Pod, workspace: PersistentWorkspace): boolean =>
+  hasSpaceFor(spaceOf(pod), restoreBytesOf(workspace));
+
 function podByHash({ workspace, candidates }: BindingState): Pod | undefined {
-  const sorted = candidates.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  const suitable = candidates.filter((pod) => canRestore(pod, workspace) && hasSpace(pod, workspace));
+  const sorted = suitable.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   return sorted[fnv1a32(workspace.metadata.uid) % sorted.length];
 }
 
@@ -64,6 +71,11 @@ export function whyUnbound(
     if (isOfJob(workspace) && status.reason === undefined) return undefined;
     return { reason: "WaitingForFirstRun", message: "the workspace gets its Pod when its first Run can start" };
   }
+  if (candidates.length > 0 && !candidates.some((pod) => hasSpace(pod, workspace)))
+    return {
+      reason: "InsufficientCapacity",
+      message: `no Pod of Runtime ${runtime} has disk space for the saved files; add a Pod, or delete other workspaces`,
+    };
   const message =
     candidates.length === 0
       ? `Runtime ${runtime} has no ready Pod`

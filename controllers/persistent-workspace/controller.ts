@@ -10,7 +10,7 @@ import { awaitsFirstRun } from "#api/workspace-binding.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { pendingSave, savesWithoutRuntime } from "#api/workspace-save.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
-import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf } from "#controllers/pods.ts";
+import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf, spaceOf } from "#controllers/pods.ts";
 import { featuresOfPod } from "#controllers/scheduler/pod-view.ts";
 import { isUpToDate, promisedFeatures } from "#controllers/scheduler/up-to-date.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
@@ -102,7 +102,11 @@ export function createPersistentWorkspace(
     if (pod === undefined) return;
     for (const workspace of informers.workspaces.byIndex("pod", keyOf(pod))) controller.enqueue(keyOf(workspace));
     if (isIsolated(pod)) wakeClaimant(setOf(pod));
-    else if (next !== undefined && isCandidate(next) && (old === undefined || !isCandidate(old)))
+    else if (
+      next !== undefined &&
+      isCandidate(next) &&
+      (old === undefined || !isCandidate(old) || hasNewSpace(old, next))
+    )
       wakeUnbound(runtimeOf(next));
   });
   informers.replicaSets.onChange((old, next) => {
@@ -332,3 +336,5 @@ export function createPersistentWorkspace(
 
 const isCandidate = (pod: Pod) =>
   isReady(pod) && !isDeleting(pod) && !hasEnded(pod) && !isDraining(pod) && !isIsolated(pod);
+
+const hasNewSpace = (old: Pod, next: Pod): boolean => spaceOf(old)?.freeBytes !== spaceOf(next)?.freeBytes;

@@ -3,7 +3,7 @@
 import type { Amounts } from "#api/quantity.ts";
 import { settleMs } from "#api/retirement.ts";
 import type { Autoscaling } from "#api/runtimes.ts";
-import { hasDiskPressure, isReady } from "#controllers/pods.ts";
+import { hasDiskPressure, isReady, spaceOf } from "#controllers/pods.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { concat, pack, plainRequest, type Request } from "./demand.ts";
@@ -157,6 +157,7 @@ function demandOf(seen: SeenScaled, pods: readonly ScaledPod[]): { needed: Set<S
     concat(seen.waiting, spare),
     seen.capacity,
     maxReplicas,
+    pods.map(({ pod }) => spaceOf(pod)),
   );
   const needed = new Set(pods.filter((one, index) => isBusy(one) || (counts[index] ?? 0) > 0));
   const added = counts.length - pods.length;

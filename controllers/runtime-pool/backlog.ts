@@ -88,11 +88,11 @@ function sort({ unsorted, due, bySize, sizeOf }: Queue, uid: string, now: number
   }
   unsorted.delete(uid);
   if (action.kind !== "place") return;
-  const { requests, labels, affinity } = workloadOf(run, 0);
+  const { requests, labels, affinity, diskBytes } = workloadOf(run, 0);
   const size = JSON.stringify(requests);
   const group = bySize.get(size) ?? { requests, runs: new Map() };
   bySize.set(size, group);
   // Runs of one size share their `requests` object, so that packing can recognize them by identity.
-  group.runs.set(uid, { requests: group.requests, labels, affinity });
+  group.runs.set(uid, { requests: group.requests, labels, affinity, ...(diskBytes && { diskBytes }) });
   sizeOf.set(uid, size);
 }

@@ -1,10 +1,11 @@
 /** Estimates how many Pods a pool needs, by packing its waiting Runs into the free capacity as the scheduler would. */
+import { hasSpaceFor, type PodSpace } from "#api/disk-space.ts";
 import type { Amounts } from "#api/quantity.ts";
 import { LabelIndex } from "#controllers/scheduler/label-index.ts";
 import type { Workload } from "#controllers/scheduler/workload.ts";
 
 /** The properties of a Run that determine which Pods can accept it. */
-export type Request = Pick<Workload, "requests" | "labels" | "affinity">;
+export type Request = Pick<Workload, "requests" | "labels" | "affinity" | "diskBytes">;
 
 const noAffinity = { required: [], requiredAnti: [], preferred: [], preferredAnti: [] };
 
@@ -35,6 +36,7 @@ const repels = (run: Request, other: Request) => run.affinity.requiredAnti.some(
  * would also reject adds no Pod.
  *
  * @param pods the Runs on each existing Pod, in the order in which the Pods should be filled
+ * @param spaces the disk space of each existing Pod
  * @returns the number of Runs on each Pod afterwards, followed by the number on each added Pod
  */
 export function pack(
@@ -42,6 +44,7 @@ export function pack(
   waiting: Iterable<Request>,
   capacity: Amounts,
   maxPods: number,
+  spaces: readonly (PodSpace | undefined)[] = [],
 ): number[] {
   const bins = pods.map((runs) => {
     const bin: Bin = { runs: [], used: {} };
@@ -86,7 +89,10 @@ export function pack(
     const suits = (bin: Bin | undefined) =>
       bin === undefined ||
       (fitsInto(capacity, run.requests, bin.used) && !bin.runs.some((other) => repels(run, other)));
-    const accepts = (at: number) => suits(bins[at]) && !bins[at]?.runs.some((other) => repels(other, run));
+    const accepts = (at: number) =>
+      suits(bins[at]) &&
+      hasSpaceFor(spaces[at], run.diskBytes ?? 0) &&
+      !bins[at]?.runs.some((other) => repels(other, run));
     const cohort = cohortOf(run);
     if (cohort !== undefined) return cohort.find(accepts);
     const cursor = cursorOf(run);

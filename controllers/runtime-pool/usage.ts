@@ -1,5 +1,6 @@
 /** Reads from the caches what each Pod holds, and what is waiting for a Pod. */
 
+import { restoreBytesOf } from "#api/disk-space.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -62,6 +63,14 @@ export function poolUsage(informers: Informers, { keepsPodsForFailedJobs }: Pool
     return request;
   }
 
+  function firstRequestOf(run: Run): Request {
+    const request = requestOf(run);
+    const restoreBytes = restoreBytesOf(
+      informers.workspaces.get(`${run.metadata.namespace}/${run.spec.workspace?.name}`),
+    );
+    return restoreBytes === 0 ? request : { ...request, diskBytes: (request.diskBytes ?? 0) + restoreBytes };
+  }
+
   const isBound = ({ status }: PersistentWorkspace) => status?.phase === "Bound";
   const isUsed = (workspace: PersistentWorkspace) => informers.runs.byIndex("workspace", keyOf(workspace)).length > 0;
   const isLive = (one: PersistentWorkspace) => isBound(one) && (!isOfFinishedJob(one) || isUsed(one));
@@ -121,7 +130,7 @@ export function poolUsage(informers: Informers, { keepsPodsForFailedJobs }: Pool
     const backlog = backlogs.of(runtime, time);
     const { firstRuns, immediate } = workspaceDemandOf(informers, runtime, time.now);
     const capacity = capacityOf(runtime.spec) ?? {};
-    const fitting = firstRuns.map(requestOf).filter(({ requests }) => fitsInto(capacity, requests));
+    const fitting = firstRuns.map(firstRequestOf).filter(({ requests }) => fitsInto(capacity, requests));
     return {
       waiting: { [Symbol.iterator]: () => concat(fitting, backlog.waiting) },
       isBinding: immediate + fitting.length > 0,

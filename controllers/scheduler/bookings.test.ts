@@ -1,6 +1,10 @@
 import { expect, test } from "vitest";
 import { agentVersions } from "#api/agent-version.ts";
+import { formatSpace } from "#api/disk-space.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { annotations } from "#api/labels.ts";
+import { archiveName } from "#api/workspace-archive.ts";
+import { trimRun } from "./caches.ts";
 import { maxOvertaken } from "./engine.ts";
 import { makePod, makeRun, makeRuntime, makeWorkspace, type RunOptions } from "./testing/builders.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";
@@ -187,4 +191,55 @@ test("a sequence, and a Run that it may wait for, can use a Pod that is reserved
   cluster.finish("w-2");
   cluster.elapse(10_000);
   expect(cluster.podsOf("large-1")).toEqual(["a?"]);
+});
+
+const gibibyte = 2 ** 30;
+
+function setSpace(cluster: Fixture, name: string, free: number, version: number = agentVersions.current): void {
+  const pod = makePod(name, { capacity: { runs: 4 } });
+  const space = formatSpace({ freeBytes: free * gibibyte, totalBytes: 10 * gibibyte });
+  const marks = {
+    ...pod.metadata.annotations,
+    [annotations.agentVersion]: `${version}`,
+    [annotations.diskSpace]: space,
+  };
+  cluster.pods.set({ ...pod, metadata: { ...pod.metadata, annotations: marks } });
+}
+
+function restore(cluster: Fixture, name: string, object: string): void {
+  const workspace = makeWorkspace(name, undefined);
+  const restoreFrom = { name, archive: `${object}@sha256:${"0".repeat(64)}` };
+  cluster.workspaces.set({ ...workspace, spec: { ...workspace.spec, bindingMode: "WaitForFirstRun", restoreFrom } });
+  cluster.add(`${name}-1`);
+}
+
+test("a restore goes to a Pod with space that no other restore is about to fill", () => {
+  const cluster = new Fixture(4);
+  setSpace(cluster, "a", 3);
+  setSpace(cluster, "b", 10);
+  for (const name of ["w", "x"]) restore(cluster, name, archiveName(name, 6 * gibibyte));
+  expect(cluster.podsOf("w-1", "x-1")).toEqual(["b?", undefined]);
+  setSpace(cluster, "a", 7);
+  expect(cluster.podsOf("w-1", "x-1")).toEqual(["b?", "a?"]);
+});
+
+test("a Pod of release 0.3.0 gets only the archives of its own version", () => {
+  const cluster = new Fixture(4);
+  setSpace(cluster, "a", 10, agentVersions.savedWorkspaces);
+  restore(cluster, "w", archiveName("w", 1));
+  restore(cluster, "x", "uid-1.0a1b2c3d");
+  cluster.elapse(2 * maxUpdateWaitMs);
+  expect(cluster.podsOf("w-1", "x-1")).toEqual([undefined, "a?"]);
+});
+
+test.each([
+  ["that fit only there", 2],
+  ["that fit nowhere, so that its agent reports the error", 20],
+])("an empty Pod gets artifacts %s", (_, gibibytes) => {
+  const cluster = new Fixture(4);
+  setSpace(cluster, "a", 3);
+  setSpace(cluster, "b", 10);
+  const artifactInputs = ["x", "y"].map((path) => ({ path, ref: { sizeBytes: gibibytes * gibibyte } as ArtifactRef }));
+  cluster.runs.set(trimRun(makeRun("plain", { spec: { artifactInputs } })));
+  expect(cluster.podsOf("plain")).toEqual(["b"]);
 });

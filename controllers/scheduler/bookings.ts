@@ -1,4 +1,5 @@
-import { agentVersions } from "#api/agent-version.ts";
+import { agentVersionToRestore } from "#api/agent-version.ts";
+import { restoreBytesOf } from "#api/disk-space.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { jsonEqual } from "#util/json.ts";
 import { DueSet } from "./due-set.ts";
@@ -153,12 +154,13 @@ export class Bookings {
     if (standing === "nominated") return undefined;
     if (standing !== "first") return { ...run, standing };
     const first = { ...run, workspace: undefined, standing, acceptsOutdatedPod };
-    if (this.#objects.workspace(workspaceKeyOf(run))?.spec.restoreFrom === undefined) return first;
-    // An older agent would ignore `restoreFrom`, and create an empty directory.
-    const agentVersion = Math.max(run.agentVersion, agentVersions.savedWorkspaces);
+    const workspace = this.#objects.workspace(workspaceKeyOf(run));
+    if (workspace?.spec.restoreFrom === undefined) return first;
+    const agentVersion = Math.max(run.agentVersion, agentVersionToRestore(workspace.spec.restoreFrom.archive));
+    const diskBytes = (run.diskBytes ?? 0) + restoreBytesOf(workspace);
     // A sequence that had to leave its Pod comes before new work of its priority.
     const priority = run.group === "" ? run.priority : run.priority + 0.5;
-    return { ...first, usesStore: true, agentVersion, priority };
+    return { ...first, usesStore: true, agentVersion, priority, diskBytes };
   }
 
   #rebook(key: string, { booking: old }: BookingPlan, { booking }: BookingPlan): void {

@@ -1,3 +1,4 @@
+import { inputBytesOf } from "#api/disk-space.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -79,6 +80,7 @@ export function trimRun(run: Run): Run {
   const { annotations: all = {}, ...metadata } = run.metadata;
   const share = Object.entries(all).filter(([key]) => schedulingAnnotations.has(key));
   const { inline: _inline, ...origin } = source ?? {};
+  const input = artifactInputs?.[0];
   const references = env.filter(({ valueFrom }) => valueFrom !== undefined);
   return {
     ...run,
@@ -87,7 +89,8 @@ export function trimRun(run: Run): Run {
       ...spec,
       ...(mode !== undefined && { mode: trimMode(mode) }),
       ...(Object.keys(origin).length > 0 && { source: { ...origin, ...(origin.archive && { archive: "" }) } }),
-      ...(artifactInputs !== undefined && { artifactInputs: artifactInputs.slice(0, 1) }),
+      // One input stands for all of them.
+      ...(input && { artifactInputs: [{ ...input, ref: { ...input.ref, sizeBytes: inputBytesOf(run.spec) } }] }),
       ...(references.length > 0 && { env: references }),
     },
   };

@@ -3,6 +3,7 @@ import { artifactStore } from "./filters/artifact-store.ts";
 import { capacity } from "./filters/capacity.ts";
 import { confinement } from "./filters/confinement.ts";
 import { diskPressure } from "./filters/disk-pressure.ts";
+import { diskSpace } from "./filters/disk-space.ts";
 import { isolation } from "./filters/isolation.ts";
 import { podAvailable } from "./filters/pod-available.ts";
 import { references } from "./filters/references.ts";
@@ -32,6 +33,7 @@ export const defaultPlugins: Plugins = {
     upToDate,
     runAffinity,
     diskPressure,
+    diskSpace,
     capacity,
   ],
   scores: [responsive, unbooked, preferredAffinity, leastLoaded, mostLoaded],

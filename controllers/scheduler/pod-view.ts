@@ -1,4 +1,5 @@
 import { agentVersionOf } from "#api/agent-version.ts";
+import type { PodSpace } from "#api/disk-space.ts";
 import { annotations, group, labels } from "#api/labels.ts";
 import { isReservedVolume, podContainers, podVolumes } from "#api/pod-layout.ts";
 import { identityOfPod, offeredIdentityKeys } from "#api/program-identity.ts";
@@ -14,6 +15,7 @@ import {
   isIsolated,
   isReady,
   reservationOf,
+  spaceOf,
 } from "#controllers/pods.ts";
 import type { Pod, PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
 import { storeOfPod } from "#stores/descriptors.ts";
@@ -50,6 +52,7 @@ export interface PodView extends PodFeatures {
   readonly reserved?: true;
   /** The Pod's disk is nearly full. */
   readonly diskPressure?: true;
+  readonly space?: PodSpace;
 }
 
 export const podKey = (namespace: string | undefined, uid: string): string => `${namespace ?? ""}/${uid}`;
@@ -84,6 +87,7 @@ export function viewPod(
   runtimeUID: string | undefined,
 ): PodView {
   const { namespace = "", name, uid } = pod.metadata;
+  const space = spaceOf(pod);
   return {
     key: podKey(namespace, uid),
     namespace,
@@ -96,6 +100,7 @@ export function viewPod(
     ...(isIsolated(pod) && { isolated: true }),
     ...(isIsolated(pod) && reservationOf(setOf(pod, replicaSet)) !== undefined && { reserved: true }),
     ...(hasDiskPressure(pod) && { diskPressure: true }),
+    ...(space && { space }),
     ...featuresOfPod(pod),
   };
 }

@@ -119,6 +119,7 @@ export function classKey(run: Workload, withLabels = false): string {
     run.references,
     run.store ?? run.usesStore,
     run.agentVersion,
+    run.diskBytes ?? 0,
     selective ? [required.map((term) => term.key), requiredAnti.map((term) => term.key)] : null,
     selective || withLabels ? run.labels : null,
   ]);

@@ -12,6 +12,8 @@ export interface Booking {
   readonly kind: "nominated" | "handedOff" | "awaited";
   readonly podKey: string;
   readonly requests: Amounts;
+  /** The disk space that the workspace and its first Run are about to fill. */
+  readonly diskBytes?: number;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { requiredAgentVersion } from "#api/agent-version.ts";
+import { downloadBytesOf } from "#api/disk-space.ts";
 import type { Run, RunAffinityTerm } from "#api/kinds/run.ts";
 import { annotations, nodeTopology } from "#api/labels.ts";
 import type { Amounts } from "#api/quantity.ts";
@@ -75,6 +76,8 @@ export interface Workload {
   readonly store: string | undefined;
   /** The oldest version of the agent that can execute it. */
   readonly agentVersion: number;
+  /** The disk space for the files that are downloaded or restored before it starts. */
+  readonly diskBytes?: number;
 }
 
 const nowhere: Affinity = { required: [], requiredAnti: [], preferred: [], preferredAnti: [] };
@@ -93,6 +96,7 @@ export const poolKey = (namespace: string | undefined, runtime: string): string 
 export function workloadOf(run: Run, arrival: number): Workload {
   const { uid, namespace = "", name, labels, creationTimestamp } = run.metadata;
   const { source, mode, artifactInputs = [] } = run.spec;
+  const diskBytes = downloadBytesOf(run);
   const { [annotations.shareGroup]: group = "", [annotations.sequence]: sequence } = run.metadata.annotations ?? {};
   return {
     uid,
@@ -119,6 +123,7 @@ export function workloadOf(run: Run, arrival: number): Workload {
     usesStore: artifactInputs.length > 0 || source?.upload !== undefined || mode?.session !== undefined,
     store: mode?.task?.chunk?.store,
     agentVersion: requiredAgentVersion(run),
+    ...(diskBytes > 0 && { diskBytes }),
   };
 }
 

@@ -16,6 +16,8 @@ export const diskOf = async (directory: string): Promise<Disk> =>
   localTypes.has((await statfs(directory)).type) ? directDisk : pooledDisk;
 
 export const smallBytes = 16 * 1024;
+/** Copying this much to or from the page cache takes about as long as a round trip through the thread pool. */
+const smallTransferBytes = 128 * 1024;
 /** A directory grows by at least two bytes per entry (Btrfs). On ext4, an empty directory takes one block. */
 export const smallDirectoryBytes = 4096;
 /** Yield to the event loop after this many calls, so that a large tree does not delay claims and probes. */
@@ -63,12 +65,12 @@ class DirectHandle implements Handle {
   }
 
   read(buffer: Buffer, offset: number, length: number, position: number) {
-    if (length > smallBytes) return this.#track(pooled.read(this.fd, buffer, offset, length, position));
+    if (length > smallTransferBytes) return this.#track(pooled.read(this.fd, buffer, offset, length, position));
     return direct(() => ({ bytesRead: fs.readSync(this.fd, buffer, offset, length, position) }));
   }
 
   write(buffer: Uint8Array, offset: number, length: number) {
-    if (length > smallBytes) return this.#track(pooled.write(this.fd, buffer, offset, length));
+    if (length > smallTransferBytes) return this.#track(pooled.write(this.fd, buffer, offset, length));
     return direct(() => ({ bytesWritten: fs.writeSync(this.fd, buffer, offset, length) }));
   }
 

@@ -1,12 +1,25 @@
 /** {@link Trees} on the real file system. Adapter: touches the system. */
-import { constants, type Dir, opendirSync, readSync, type Stats, writeSync } from "node:fs";
-import { opendir, readlink, symlink } from "node:fs/promises";
+import {
+  type BigIntStats,
+  constants,
+  type Dir,
+  fstat,
+  fstatSync,
+  linkSync,
+  opendirSync,
+  readSync,
+  write,
+  writeSync,
+} from "node:fs";
+import { link, lstat, lutimes, opendir, readlink, symlink } from "node:fs/promises";
+import { promisify } from "node:util";
 import { anchor, handlePath, openDirectory } from "./anchor.ts";
 import { splitLeaf } from "./below.ts";
-import type { Disk, Handle } from "./disk.ts";
+import type { Disk, Handle, Path } from "./disk.ts";
 import { errnoOf, mapErrors, toFilesError } from "./errno.ts";
+import { type NativeCalls, nativeCallsFor } from "./native-calls.ts";
 import { type Files, FilesError } from "./port.ts";
-import type { FoundEntry, TreeEntry, Trees, TreeWriter } from "./trees.ts";
+import type { Extent, FileContent, FoundEntry, TreeEntry, Trees, TreeWriter, WriteOptions } from "./trees.ts";
 
 type Root = Pick<Files, "root" | "realRoot">;
 
@@ -15,10 +28,22 @@ const { O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constant
 /** The encoding latin1 preserves every byte of a name. */
 const rawNames = { encoding: "latin1", bufferSize: 128 } as const;
 
+const exact = { bigint: true } as const;
+const pooled = { fstat: promisify(fstat), write: promisify(write) };
+
 export const systemTrees = (root: Root, disk: Disk): Trees => ({
-  read: (directory) => readTree(root, disk, directory),
-  write: async (directory) => new SystemTreeWriter(disk, directory, await openTop(root, disk, directory)),
+  read: (directory, options) => readTree(root, disk, directory, options?.withTop ?? false),
+  async write(directory, options) {
+    const volume = { root, disk, native: await nativeCallsFor(disk) };
+    return new SystemTreeWriter(volume, directory, await openTop(root, disk, directory), options);
+  },
 });
+
+interface Volume {
+  readonly root: Root;
+  readonly disk: Disk;
+  readonly native: NativeCalls | undefined;
+}
 
 /** An open directory. Names are looked up through its descriptor, so replacing its path with a link has no effect. */
 interface Level {
@@ -57,22 +82,46 @@ function lookUp({ at }: Level, name: string): string | Buffer {
   return typeof raw === "string" ? at + raw : Buffer.concat([Buffer.from(at), raw]);
 }
 
-/** The setgid and sticky bits of a directory grant no privileges, and a volume's `fsGroup` depends on the setgid bit. */
-const keptMode = (kind: TreeEntry["kind"], mode: number): number => mode & (kind === "Directory" ? 0o3777 : 0o777);
-
-function entryOf(path: string, kind: TreeEntry["kind"], { mode, mtimeMs, size }: Stats): TreeEntry {
-  return { path, kind, mode: keptMode(kind, mode), modifiedAt: mtimeMs, sizeBytes: kind === "File" ? size : 0 };
+/** A copy belongs to this process. If the original does not, its setuid or setgid bit would grant different privileges. */
+function keptMode(kind: TreeEntry["kind"], { mode, uid, gid }: BigIntStats): number {
+  let kept = Number(mode) & 0o7777;
+  if (kind !== "File" || (kept & 0o6000) === 0) return kept;
+  if (Number(uid) !== process.geteuid?.()) kept &= ~0o4000;
+  if (Number(gid) !== process.getegid?.()) kept &= ~0o2000;
+  return kept;
 }
 
-async function* readTree(root: Root, disk: Disk, directory: string): AsyncGenerator<FoundEntry> {
+function entryOf(path: string, kind: FoundEntry["kind"], stats: BigIntStats): FoundEntry {
+  const sizeBytes = kind === "File" ? Number(stats.size) : 0;
+  return { path, kind, mode: keptMode(kind, stats), modifiedAtNs: stats.mtimeNs, sizeBytes };
+}
+
+const statOf = async (disk: Disk, { fd }: Handle): Promise<BigIntStats> =>
+  disk.isLocal ? fstatSync(fd, exact) : pooled.fstat(fd, exact);
+
+function* extentsOf(native: NativeCalls, file: Handle, sizeBytes: number, path: string): Generator<Extent> {
+  try {
+    let found = native.findData(file.fd, 0);
+    while (found !== undefined && found.start < sizeBytes) {
+      yield { start: found.start, end: Math.min(found.end, sizeBytes) };
+      found = native.findData(file.fd, found.end);
+    }
+  } catch (error) {
+    throw toFilesError(path, error);
+  }
+}
+
+async function* readTree(root: Root, disk: Disk, directory: string, withTop: boolean): AsyncGenerator<FoundEntry> {
+  const top = await openTop(root, disk, directory);
   // A stack instead of recursion, because each nested generator would slow down every entry below it.
-  const levels: (Level & { listing?: Dir })[] = [await openTop(root, disk, directory)];
+  const levels: (Level & { listing?: Dir })[] = [top];
   const leave = async () => {
     const level = levels.pop();
     level?.listing?.closeSync();
     await level?.handle.close();
   };
   try {
+    if (withTop) yield entryOf("", "Directory", await mapErrors(directory, () => statOf(disk, top.handle)));
     for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
       let path = level.prefix;
       let file: Handle | undefined;
@@ -89,15 +138,23 @@ async function* readTree(root: Root, disk: Disk, directory: string): AsyncGenera
         if (found.isDirectory()) {
           const below = await openLevel(disk, at, `${path}/`);
           levels.push(below);
-          yield entryOf(path, "Directory", await below.handle.stat());
+          yield entryOf(path, "Directory", await statOf(disk, below.handle));
         } else if (found.isSymbolicLink()) {
-          yield { ...entryOf(path, "Symlink", await disk.lstat(at)), target: escaped(await readlink(at, "buffer")) };
+          yield { ...entryOf(path, "Symlink", await lstat(at, exact)), target: escaped(await readlink(at, "buffer")) };
         } else if (found.isFile()) {
           // The kind is checked again, because a program can replace the file.
           file = await disk.open(at, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
-          const opened = await file.stat();
-          if (opened.isFile())
-            yield { ...entryOf(path, "File", opened), read: reader(disk, file, `${directory}/${path}`) };
+          const opened = await statOf(disk, file);
+          if (!opened.isFile()) continue;
+          const isSparse = opened.blocks * 512n < opened.size;
+          const native = isSparse ? await nativeCallsFor(disk) : undefined;
+          yield {
+            ...entryOf(path, "File", opened),
+            inode: opened.nlink > 1n ? (opened.dev << 64n) | BigInt.asUintN(64, opened.ino) : undefined,
+            isSparse,
+            extents: native && extentsOf(native, file, Number(opened.size), `${directory}/${path}`),
+            read: reader(disk, file, `${directory}/${path}`),
+          };
         }
       } catch (error) {
         if (errnoOf(error) !== "ENOENT") throw toFilesError(`${directory}/${path}`, error);
@@ -120,19 +177,23 @@ const reader = (disk: Disk, file: Handle, path: string) => (buffer: Buffer, posi
   );
 
 class SystemTreeWriter implements TreeWriter {
-  readonly #disk: Disk;
+  readonly #volume: Volume;
   readonly #directory: string;
   /** The open directories, from the top down. An entry can only be created in one of them, so never through a link. */
-  readonly #levels: (Level & { readonly entry?: TreeEntry })[];
+  readonly #levels: (Level & { readonly entry: TreeEntry | undefined })[];
+  readonly #linkDirectory: string | undefined;
+  #links: Level | undefined;
 
-  constructor(disk: Disk, directory: string, top: Level) {
-    this.#disk = disk;
+  constructor(volume: Volume, directory: string, top: Level, options: WriteOptions | undefined) {
+    this.#volume = volume;
     this.#directory = directory;
-    this.#levels = [top];
+    this.#levels = [{ ...top, entry: options?.top }];
+    this.#linkDirectory = options?.linkDirectory;
   }
 
-  async add(entry: TreeEntry, content: AsyncIterable<Uint8Array>): Promise<void> {
-    const { path, kind, target = "" } = entry;
+  async add(entry: TreeEntry, content: FileContent): Promise<void> {
+    const { disk } = this.#volume;
+    const { path, kind } = entry;
     const prefix = path.slice(0, path.lastIndexOf("/") + 1);
     const blame = `${this.#directory}/${path}`;
     const level = this.#levels.findLast((each) => each.prefix === prefix);
@@ -141,36 +202,63 @@ class SystemTreeWriter implements TreeWriter {
     const at = lookUp(level, path.slice(prefix.length));
     if (kind === "File") return this.#writeFile(at, entry, content, blame);
     await mapErrors(blame, async () => {
-      if (kind === "Symlink") return symlink(unescaped(target), at);
+      if (kind === "Symlink") return this.#writeSymlink(at, entry);
+      if (kind === "HardLink") return this.#link(await this.#sharedName(entry), at);
       // A read-only directory gets its mode after its entries exist.
-      await this.#disk.mkdir(at, 0o700);
-      this.#levels.push({ ...(await openLevel(this.#disk, at, `${path}/`)), entry });
+      await disk.mkdir(at, 0o700);
+      this.#levels.push({ ...(await openLevel(disk, at, `${path}/`)), entry });
     });
   }
 
+  async #writeSymlink(at: Path, { target = "", modifiedAtNs }: TreeEntry): Promise<void> {
+    const { native } = this.#volume;
+    await symlink(unescaped(target), at);
+    if (native !== undefined) native.setTime(at, modifiedAtNs);
+    else await lutimes(at, secondsOf(modifiedAtNs), secondsOf(modifiedAtNs));
+  }
+
+  async #sharedName({ path, linkId }: TreeEntry): Promise<Path> {
+    if (linkId === undefined || this.#linkDirectory === undefined)
+      throw new FilesError("Unsafe", path, `"${path}" is a hard link to an unknown file`);
+    this.#links ??= await openTop(this.#volume.root, this.#volume.disk, this.#linkDirectory);
+    return lookUp(this.#links, String(linkId));
+  }
+
+  async #link(from: Path, to: Path): Promise<void> {
+    return this.#volume.disk.isLocal ? linkSync(from, to) : link(from, to);
+  }
+
   /** Errors of the content pass through unchanged. */
-  async #writeFile(at: string | Buffer, entry: TreeEntry, content: AsyncIterable<Uint8Array>, blame: string) {
-    const disk = this.#disk;
+  async #writeFile(at: Path, entry: TreeEntry, content: FileContent, blame: string): Promise<void> {
+    const { disk } = this.#volume;
     const file = await mapErrors(blame, () => disk.open(at, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0o600));
     try {
-      for await (const chunk of content) {
-        for (let done = 0; done < chunk.length; ) {
+      if (entry.linkId !== undefined) await mapErrors(blame, async () => this.#link(at, await this.#sharedName(entry)));
+      let position = 0;
+      for await (const part of content) {
+        if (typeof part === "number") {
+          position += part;
+          await mapErrors(blame, () => file.truncate(position));
+          continue;
+        }
+        for (let done = 0; done < part.length; ) {
           done += await mapErrors(blame, async () =>
             disk.isLocal
-              ? writeSync(file.fd, chunk, done)
-              : (await file.write(chunk, done, chunk.length - done)).bytesWritten,
+              ? writeSync(file.fd, part, done, part.length - done, position + done)
+              : (await pooled.write(file.fd, part, done, part.length - done, position + done)).bytesWritten,
           );
         }
+        position += part.length;
       }
     } finally {
-      await mapErrors(blame, () => finish(file, entry));
+      await mapErrors(blame, () => finish(this.#volume, file, entry));
     }
   }
 
   async #leave(): Promise<void> {
     const level = this.#levels.pop();
     if (level !== undefined)
-      await mapErrors(`${this.#directory}/${level.prefix}`, () => finish(level.handle, level.entry));
+      await mapErrors(`${this.#directory}/${level.prefix}`, () => finish(this.#volume, level.handle, level.entry));
   }
 
   async close(): Promise<void> {
@@ -178,16 +266,27 @@ class SystemTreeWriter implements TreeWriter {
       while (this.#levels.length > 0) await this.#leave();
     } finally {
       await Promise.allSettled(this.#levels.splice(0).map(({ handle }) => handle.close()));
+      await this.#links?.handle.close();
     }
   }
 }
 
+/**
+ * Node.js cuts a time down to microseconds, so half a microsecond makes up for the rounding of a double. It would replace a
+ * negative time with the current time.
+ */
+const secondsOf = (nanoseconds: bigint): number => {
+  const microseconds = Math.max(0, Number(nanoseconds / 1000n));
+  return (microseconds % 1e6 === 0 ? microseconds : microseconds + 0.5) / 1e6;
+};
+
 /** Sets the mode and the modification time, and closes the file or directory. */
-async function finish(handle: Handle, entry: TreeEntry | undefined): Promise<void> {
+async function finish({ native }: Volume, handle: Handle, entry: TreeEntry | undefined): Promise<void> {
   try {
     if (entry === undefined) return;
-    await handle.chmod(keptMode(entry.kind, entry.mode));
-    await handle.utimes(entry.modifiedAt / 1000, entry.modifiedAt / 1000);
+    await handle.chmod(entry.mode & 0o7777);
+    if (native !== undefined) native.setTime(handle.fd, entry.modifiedAtNs);
+    else await handle.utimes(secondsOf(entry.modifiedAtNs), secondsOf(entry.modifiedAtNs));
   } finally {
     await handle.close();
   }

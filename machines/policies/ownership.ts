@@ -140,6 +140,8 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
     annotations.cordoned,
     annotations.cordonedAt,
     annotations.savesWorkspaces,
+    annotations.diskPressure,
+    annotations.diskSpace,
     annotations.deletionCost,
     annotations.safeToEvict,
     annotations.doNotDisrupt,

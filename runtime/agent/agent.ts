@@ -23,6 +23,7 @@ import type { Service } from "./services/service.ts";
 import { isAwaited } from "./storage/awaited-workspaces.ts";
 import { DiskReporter } from "./storage/disk-reporter.ts";
 import { LastSaves } from "./storage/last-saves.ts";
+import { DiskSpace } from "./storage/disk-space.ts";
 import { removeStrayFiles } from "./storage/stray-files.ts";
 import { runSweeper } from "./storage/sweeper.ts";
 import { WorkspaceTransfers } from "./storage/transfers.ts";
@@ -106,10 +107,11 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     isReferenced,
   };
   const workspaces = new Workspaces(deps, view);
+  const disk = new DiskSpace(deps);
   const diskReporter = new DiskReporter(deps, view);
   const context: RunnerContext = {
     deps,
-    pools: { clone: new Semaphore(clones), transfer: new Semaphore(transfers) },
+    pools: { clone: new Semaphore(clones), transfer: new Semaphore(transfers), disk },
     workspaces,
     life: life.signal,
     isLeaving: () => draining,
@@ -342,6 +344,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     for (;;) {
       try {
         const before = await executor.health(life.signal);
+        disk.noteUsage(before.storages);
         const listed = await executor.list();
         const { bootId, bootTime, openAttempts = [] } = await executor.health(life.signal);
         if (bootId === before.bootId) return { listed, openAttempts, bootId, bootTime };
@@ -374,7 +377,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       let healthy = false;
       try {
         const health = await executor.health(life.signal, { freeingSpace: diskReporter.isFreeingSpace });
-        void diskReporter.update(health);
+        disk.noteUsage(health.storages);
+        void diskReporter.update(health, disk);
         if (health.diskPressure && !pressure) logger.warn("not accepting new work", { problem: health.diskPressure });
         pressure = health.diskPressure;
         healthy = health.healthy && (!pressure || [...workspaceInformer.values()].some(isAwaited));

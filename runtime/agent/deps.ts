@@ -14,6 +14,7 @@ import type { CacheKeeper } from "./caches/cache-keeper.ts";
 import type { TokenIssuer } from "./identity/token-issuer.ts";
 import type { LogKeeper } from "./logs/log-keeper.ts";
 import type { Semaphore } from "./semaphore.ts";
+import type { DiskSpace } from "./storage/disk-space.ts";
 
 /** The Pod that this agent runs in. */
 export interface AgentIdentity {
@@ -86,6 +87,7 @@ export interface AgentDeps extends KubeDeps {
 export interface Pools {
   readonly clone: Semaphore;
   readonly transfer: Semaphore;
+  readonly disk: DiskSpace;
 }
 
 /** The dependencies of one attempt. */

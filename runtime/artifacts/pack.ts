@@ -1,10 +1,12 @@
-import { createGzip } from "node:zlib";
 import type { Files } from "#files/port.ts";
 import { blockBytes, tarHeader } from "#files/tar-header.ts";
-import type { TreeEntry } from "#runtime/artifacts/walk.ts";
+import { gzip } from "#runtime/artifacts/gzip.ts";
+import { smallFiles, type TreeEntry } from "#runtime/artifacts/walk.ts";
 import { blameArtifact } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
-import { through } from "#stores/streams.ts";
+import { mapAhead } from "#util/task-window.ts";
+
+const padding = Buffer.alloc(blockBytes);
 
 /**
  * Packs a directory as tar.gz. The same tree always gives the same bytes, because entries are in walk order and have no owners
@@ -17,7 +19,7 @@ export function packDirectory(
   entries: AsyncIterable<TreeEntry>,
   what: string,
 ): AsyncIterable<Uint8Array> {
-  return through(tarStream(files, directory, entries, what), createGzip());
+  return gzip(tarStream(files, directory, entries, what));
 }
 
 async function* tarStream(
@@ -26,10 +28,21 @@ async function* tarStream(
   entries: AsyncIterable<TreeEntry>,
   what: string,
 ): AsyncGenerator<Uint8Array> {
-  for await (const { path, type, info } of entries) {
-    if (type === "Directory") yield tarHeader({ path: `${path}/`, type, mode: 0o755, size: 0, modifiedAt: 0 });
-    else yield* fileEntry(files, `${directory}/${path}`, path, (info.mode & 0o111) !== 0, `${what}: "${path}"`);
+  async function partsOf({ path, type, info }: TreeEntry): Promise<Uint8Array[] | AsyncIterable<Uint8Array>> {
+    if (type === "Directory") return [tarHeader({ path: `${path}/`, type, mode: 0o755, size: 0, modifiedAt: 0 })];
+    const read = () => fileEntry(files, `${directory}/${path}`, path, (info.mode & 0o111) !== 0, `${what}: "${path}"`);
+    if (info.sizeBytes > smallFiles.maxBytes) return read();
+    const parts: Uint8Array[] = [];
+    let bytes = 0;
+    for await (const part of read()) {
+      parts.push(part);
+      bytes += part.length;
+      // The file has grown since it was listed.
+      if (bytes > 2 * smallFiles.maxBytes) return read();
+    }
+    return parts;
   }
+  for await (const parts of mapAhead(entries, smallFiles.concurrency, partsOf)) yield* parts;
   yield Buffer.alloc(2 * blockBytes);
 }
 
@@ -54,7 +67,7 @@ async function* fileEntry(
     }
     // The header specified the size, so a shorter body would shift everything after it.
     if (sent !== size) throw new ArtifactInvalidError(`${what} became shorter while it was being stored`);
-    yield Buffer.alloc((blockBytes - (size % blockBytes)) % blockBytes);
+    yield padding.subarray(0, (blockBytes - (size % blockBytes)) % blockBytes);
   } finally {
     await file.close();
   }

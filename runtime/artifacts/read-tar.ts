@@ -41,7 +41,8 @@ interface ReadOptions {
 
 /** Like {@link readTar}, for an archive that is compressed with gzip. */
 export function readTarGz(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promise<void> {
-  return readTar(through(bytes, createGunzip()), visit);
+  // Each chunk costs a round trip through the thread pool.
+  return readTar(through(bytes, createGunzip({ chunkSize: 1024 * 1024 })), visit);
 }
 
 /**

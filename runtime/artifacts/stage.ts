@@ -3,6 +3,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { type FileInfo, type Files, FilesError } from "#files/port.ts";
+import { type ClaimSpace, type ReserveSpace, unlimitedSpace } from "#files/space.ts";
 import type { TreeLimits } from "#runtime/artifacts/limits.ts";
 import { fileDigest, sameTree } from "#runtime/artifacts/same-content.ts";
 import { noteStaged, stagedBy } from "#runtime/artifacts/staged-record.ts";
@@ -11,6 +12,7 @@ import {
   ArtifactInvalidError,
   ArtifactMissingError,
   type ArtifactStore,
+  type OpenedArtifact,
   StoreRefusedError,
   StoreUnavailableError,
 } from "#stores/port.ts";
@@ -33,6 +35,7 @@ export interface StageRequest {
   readonly owner: string;
   readonly limits: TreeLimits;
   readonly signal?: AbortSignal;
+  readonly reserve?: ReserveSpace;
 }
 
 /** An input cannot be staged, and the message names it. The Run fails permanently with the reason ArtifactInputFailed. */
@@ -78,7 +81,7 @@ export async function stageInputs(
 async function stageOne(
   files: Files,
   store: ArtifactStore,
-  { layout, owner, limits, signal }: StageRequest,
+  { layout, owner, limits, signal, reserve = unlimitedSpace }: StageRequest,
   { ref, path }: ArtifactInput,
   incoming: string,
 ): Promise<void> {
@@ -97,12 +100,15 @@ async function stageOne(
 
   await files.remove(incoming);
   await files.makeDirectory(incoming);
-  const received = `${incoming}/received`;
-  await receive(files, store, ref, received, signal);
-  const complete = ref.type === "File" ? received : `${incoming}/tree`;
-  if (ref.type === "Directory") {
+  const complete = `${incoming}/received`;
+  if (ref.type === "File") {
+    await reserve(ref.sizeBytes, (claim) => receive(files, store, ref, complete, { signal, claim }));
+  } else {
     await files.makeDirectory(complete, 0o750);
-    await unpack(files, received, complete, limits, signal);
+    // It is unpacked while it downloads, because a copy of the archive would need as much space again.
+    await reserve(ref.sizeBytes, (claim) =>
+      download(store, ref, signal, (bytes) => unpackTarGz(files, bytes, complete, limits, { claim })),
+    );
     if (existing !== undefined && !isOwned) {
       if (await sameTree(files, complete, destination, limits)) return;
       throw occupied(existing);
@@ -115,29 +121,21 @@ async function stageOne(
   await files.rename(complete, destination);
 }
 
+type StoredRef = Omit<ArtifactRef, "name" | "type">;
+
 /** Downloads a reference into a new file, and verifies the data against the reference. */
-export async function receive(
+export function receive(
   files: Files,
   store: ArtifactStore,
-  ref: Omit<ArtifactRef, "name" | "type">,
+  ref: StoredRef,
   into: string,
-  signal: AbortSignal | undefined,
+  { signal, claim }: { readonly signal: AbortSignal | undefined; readonly claim: ClaimSpace },
 ): Promise<void> {
-  const artifact = await store.open(ref);
-  try {
-    if (artifact.sizeBytes !== ref.sizeBytes) {
-      throw new ArtifactInvalidError(
-        `the stored artifact has ${artifact.sizeBytes} bytes, but should have ${ref.sizeBytes}; it was replaced or damaged`,
-      );
-    }
+  return download(store, ref, signal, async (bytes) => {
     const writer = await files.createFile(into, ref.executable ? executableMode : stagedFileMode);
-    const hash = createHash("sha256");
-    let sizeBytes = 0;
     try {
-      for await (const chunk of abortable(artifact.read(), signal)) {
-        sizeBytes += chunk.length;
-        if (sizeBytes > ref.sizeBytes) break;
-        hash.update(chunk);
+      for await (const chunk of bytes) {
+        await claim(chunk.length);
         await writer.write(chunk);
       }
       const modifiedAt = parseTime(ref.modifiedAt);
@@ -145,32 +143,69 @@ export async function receive(
     } finally {
       await writer.close();
     }
-    if (sizeBytes < ref.sizeBytes) {
-      throw new StoreUnavailableError(`the artifact store sent ${sizeBytes} of ${ref.sizeBytes} bytes`);
+  });
+}
+
+/** The data is verified only at its end, so after an error, whatever `consume` has written must not be used. */
+async function download(
+  store: ArtifactStore,
+  ref: StoredRef,
+  signal: AbortSignal | undefined,
+  consume: (bytes: AsyncIterable<Uint8Array>) => Promise<void>,
+): Promise<void> {
+  const artifact = await store.open(ref);
+  const chunks = readVerified(artifact, ref, signal);
+  // Each result depends on the previous result, so that an error of the stream is not lost if the consumer ignores it.
+  let last: Promise<IteratorResult<Uint8Array> | undefined> = Promise.resolve(undefined);
+  function next(): Promise<IteratorResult<Uint8Array>> {
+    const result = last.then(() => chunks.next());
+    last = result;
+    return result;
+  }
+  async function verifyRest(): Promise<void> {
+    while (!(await next()).done) {
+      // only the size and the digest matter
     }
-    const digest = `sha256:${hash.digest("hex")}`;
-    if (sizeBytes > ref.sizeBytes || digest !== ref.digest) {
+  }
+  try {
+    if (artifact.sizeBytes !== ref.sizeBytes) {
       throw new ArtifactInvalidError(
-        `the downloaded data has digest ${digest}, but the expected digest is ${ref.digest}; do not use this artifact`,
+        `the stored artifact has ${artifact.sizeBytes} bytes, but should have ${ref.sizeBytes}; it was replaced or damaged`,
       );
     }
+    await consume({ [Symbol.asyncIterator]: () => ({ next }) }).catch(async (error: unknown) => {
+      // An archive also looks damaged if the transfer has failed, which is worth another try.
+      if (error instanceof ArtifactInvalidError) await verifyRest();
+      throw error;
+    });
+    await verifyRest();
   } finally {
+    chunks.return(undefined).catch(() => {}); // not awaited, because the store may be hanging
     await artifact.close();
   }
 }
 
-async function unpack(
-  files: Files,
-  archive: string,
-  into: string,
-  limits: TreeLimits,
+async function* readVerified(
+  artifact: OpenedArtifact,
+  ref: StoredRef,
   signal: AbortSignal | undefined,
-): Promise<void> {
-  const file = await files.openFile(archive);
-  try {
-    await unpackTarGz(files, abortable(file.read(), signal), into, limits);
-  } finally {
-    await file.close();
+): AsyncGenerator<Uint8Array> {
+  const hash = createHash("sha256");
+  let sizeBytes = 0;
+  for await (const chunk of abortable(artifact.read(), signal)) {
+    sizeBytes += chunk.length;
+    if (sizeBytes > ref.sizeBytes) break;
+    hash.update(chunk);
+    yield chunk;
+  }
+  if (sizeBytes < ref.sizeBytes) {
+    throw new StoreUnavailableError(`the artifact store sent ${sizeBytes} of ${ref.sizeBytes} bytes`);
+  }
+  const digest = `sha256:${hash.digest("hex")}`;
+  if (sizeBytes > ref.sizeBytes || digest !== ref.digest) {
+    throw new ArtifactInvalidError(
+      `the downloaded data has digest ${digest}, but the expected digest is ${ref.digest}; do not use this artifact`,
+    );
   }
 }
 

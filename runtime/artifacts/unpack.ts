@@ -1,10 +1,13 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
 import type { Files } from "#files/port.ts";
+import { allocatedBytes, type ClaimSpace } from "#files/space.ts";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
-import { readTarGz, type TarEntry } from "#runtime/artifacts/read-tar.ts";
+import { readTarGz, type TarEntry, type Visit } from "#runtime/artifacts/read-tar.ts";
+import { smallFiles } from "#runtime/artifacts/walk.ts";
 import { blameArtifact } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import { TaskWindow } from "#util/task-window.ts";
 
 /** Files are readable by the Run's user and group only; executables may be executed by both. */
 export const stagedFileMode = 0o640;
@@ -22,34 +25,54 @@ export async function unpackTarGz(
   bytes: AsyncIterable<Uint8Array>,
   directory: string,
   limits: TreeLimits,
-  { allowsDotPrefix = false } = {},
+  {
+    allowsDotPrefix = false,
+    claim,
+  }: { readonly allowsDotPrefix?: boolean; readonly claim?: ClaimSpace | undefined } = {},
 ): Promise<void> {
   const guard = new Guard(limits);
-  await readTarGz(bytes, async (found, content) => {
+  const writes = new TaskWindow<void>(smallFiles.concurrency);
+  let lastParent = directory;
+  const visit: Visit = async (found, content) => {
     if (allowsDotPrefix && found.type === "Directory" && found.path === ".") return guard.admitRoot();
     const entry = allowsDotPrefix ? { ...found, path: withoutDotPrefix(found.path) } : found;
     guard.admit(entry);
     const path = `${directory}/${entry.path}`;
-    if (entry.type === "Directory") {
-      await blameArtifact(entry.path, () => files.makeDirectory(path, directoryMode));
-      return;
+    await claim?.(allocatedBytes(entry.sizeBytes));
+    const parent = entry.type === "Directory" ? path : path.slice(0, path.lastIndexOf("/"));
+    if (parent !== lastParent) {
+      // An earlier file may have the name of this directory.
+      await writes.rest();
+      await blameArtifact(entry.path, () => files.makeDirectory(parent, directoryMode));
+      lastParent = parent;
     }
-    const slash = entry.path.lastIndexOf("/");
-    if (slash >= 0) {
-      await blameArtifact(entry.path, () =>
-        files.makeDirectory(`${directory}/${entry.path.slice(0, slash)}`, directoryMode),
-      );
-    }
-    const mode = (entry.mode & 0o111) === 0 ? stagedFileMode : executableMode;
-    const writer = await blameArtifact(entry.path, () => files.createFile(path, mode));
-    try {
-      for await (const chunk of content) await blameArtifact(entry.path, () => writer.write(chunk));
-      const { modifiedAt } = entry;
-      if (modifiedAt !== undefined) await blameArtifact(entry.path, () => writer.setModifiedAt(modifiedAt));
-    } finally {
-      await blameArtifact(entry.path, () => writer.close());
-    }
-  });
+    if (entry.type === "Directory") return;
+    if (entry.sizeBytes > smallFiles.maxBytes) await writeFile(files, path, entry, content);
+    else await writes.add(writeFile(files, path, entry, await Array.fromAsync(content)));
+  };
+  try {
+    await readTarGz(bytes, visit);
+    await writes.rest();
+  } finally {
+    await writes.settled();
+  }
+}
+
+async function writeFile(
+  files: Files,
+  path: string,
+  entry: TarEntry,
+  content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): Promise<void> {
+  const mode = (entry.mode & 0o111) === 0 ? stagedFileMode : executableMode;
+  const writer = await blameArtifact(entry.path, () => files.createFile(path, mode));
+  try {
+    for await (const chunk of content) await blameArtifact(entry.path, () => writer.write(chunk));
+    const { modifiedAt } = entry;
+    if (modifiedAt !== undefined) await blameArtifact(entry.path, () => writer.setModifiedAt(modifiedAt));
+  } finally {
+    await blameArtifact(entry.path, () => writer.close());
+  }
 }
 
 /** The length of a path's hash. Among 100,000 paths, the probability of a collision is below 2^-90. */
@@ -81,7 +104,7 @@ export class Guard {
     const violation = checkRelativePath(path);
     if (violation !== undefined)
       throw new ArtifactInvalidError(`the archive has an unsafe entry: ${violation.message}`);
-    const known = createHash("sha256").update(path).digest().toString("latin1", 0, keptBytes);
+    const known = hash("sha256", path, "buffer").toString("latin1", 0, keptBytes);
     if (this.#seen.has(known)) throw new ArtifactInvalidError(`the archive contains "${path}" twice`);
     this.#seen.add(known);
     if (this.#seen.size > this.#limits.entries) {

@@ -11,6 +11,9 @@ export interface TreeEntry {
   readonly info: FileInfo;
 }
 
+/** Several small files are read or written at a time, because on a network volume, each call waits for a server. */
+export const smallFiles = { maxBytes: 128 * 1024, concurrency: 8 } as const;
+
 /** A limit on the files and directories of several trees combined. */
 export class EntryBudget {
   readonly #limit: number;

@@ -5,7 +5,7 @@
  */
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
-import type { Trees } from "#files/trees.ts";
+import type { TreeEntry, Trees } from "#files/trees.ts";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 
@@ -50,18 +50,34 @@ export const linkPrefix = "/.kruntimes-snapshot/";
 export const rebase = (path: string, from: string, to: string): string | undefined =>
   path === from || path.startsWith(`${from}/`) ? to + path.slice(from.length) : undefined;
 
-/** Returns a function that counts an entry, and throws ArtifactInvalidError when the entries exceed a limit. */
-export function limitCounter(limits: TreeLimits): (path: string, sizeBytes: number) => void {
-  let entries = 0;
-  let bytes = 0;
-  return (path, sizeBytes) => {
-    bytes += sizeBytes;
-    if (bytes > limits.bytes) throw tooMuch(`${showBytes(limits.bytes)} of files`);
-    if (++entries > limits.entries) throw tooMuch(`${limits.entries} files and directories`);
+/**
+ * Anyone can supply a snapshot, so its programs get no setuid or setgid bit. The setgid and sticky bits of a directory grant no
+ * privileges, and a volume's `fsGroup` depends on the setgid bit.
+ */
+export const snapshotMode = (kind: TreeEntry["kind"], mode: number): number =>
+  mode & (kind === "Directory" ? 0o3777 : 0o777);
+
+/** Its methods throw ArtifactInvalidError when the files exceed a limit. */
+export class LimitCounter {
+  readonly #limits: TreeLimits;
+  #entries = 0;
+  #bytes = 0;
+
+  constructor(limits: TreeLimits) {
+    this.#limits = limits;
+  }
+
+  addBytes(bytes: number): void {
+    this.#bytes += bytes;
+    if (this.#bytes > this.#limits.bytes) throw tooMuch(`${showBytes(this.#limits.bytes)} of files`);
+  }
+
+  addEntry(path: string): void {
+    const { entries, depth } = this.#limits;
+    if (++this.#entries > entries) throw tooMuch(`${entries} files and directories`);
     // The first segment is the name of the saved directory.
-    if (path.length > limits.depth && path.split("/").length > limits.depth + 1)
-      throw tooMuch(`${limits.depth} levels of directories`);
-  };
+    if (path.length > depth && path.split("/").length > depth + 1) throw tooMuch(`${depth} levels of directories`);
+  }
 }
 
 export const tooMuch = (limit: string): Error =>

@@ -6,24 +6,23 @@ import { showBytes } from "#runtime/artifacts/limits.ts";
 import { outputReadBytes } from "#runtime/outputs/parse.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import {
-  limitCounter,
-  linkPrefix,
+  LimitCounter,
   maxHeaderBytes,
   outputsName,
-  rebase,
   type SessionFiles,
   savedDirectories,
   snapshotLimits,
+  snapshotMode,
   tooMuch,
 } from "./format.ts";
-import { originOf } from "./relocate.ts";
+import { originOf, portableTarget } from "./relocate.ts";
 
 /** Files are read straight into chunks of this size, so that the store handles few chunks. */
 const chunkBytes = 1024 * 1024;
 
 /** Packs the files of a session. @throws ArtifactInvalidError, FilesError */
 export async function* packSnapshot(session: SessionFiles, limits = snapshotLimits): AsyncGenerator<Uint8Array> {
-  const count = limitCounter(limits);
+  const counter = new LimitCounter(limits);
   let chunk = Buffer.allocUnsafe(chunkBytes);
   let used = new Pax({ comment: originOf(session) }, true).encode().copy(chunk);
   let headerBytes = used;
@@ -33,10 +32,13 @@ export async function* packSnapshot(session: SessionFiles, limits = snapshotLimi
     return full;
   };
   for await (const entry of entriesOf(session)) {
-    const { path, kind, mode, modifiedAt, sizeBytes: size, target, read } = entry;
-    count(path, size);
+    const { path, kind, sizeBytes: size, target, read } = entry;
+    counter.addBytes(size);
+    counter.addEntry(path);
+    const mode = snapshotMode(kind, entry.mode);
+    const modifiedAt = Number(entry.modifiedAtNs / 1_000_000n);
     const type = kind === "Symlink" ? "SymbolicLink" : kind;
-    const head = tarHeader({ path, type, mode, size, modifiedAt, linkpath: target && portable(target, session) });
+    const head = tarHeader({ path, type, mode, size, modifiedAt, linkpath: target && portableTarget(target, session) });
     headerBytes += head.length;
     if (headerBytes > maxHeaderBytes(limits)) throw tooMuch(`${showBytes(maxHeaderBytes(limits))} of file names`);
     if (used + head.length > chunkBytes) yield take();
@@ -60,17 +62,11 @@ export async function* packSnapshot(session: SessionFiles, limits = snapshotLimi
 async function* entriesOf({ files, trees, layout }: SessionFiles): AsyncGenerator<FoundEntry> {
   for (const [name, directory] of savedDirectories(layout)) {
     if ((await files.stat(directory)) === undefined) continue;
-    yield { path: name, kind: "Directory", mode: 0o755, modifiedAt: 0, sizeBytes: 0 };
+    yield { path: name, kind: "Directory", mode: 0o755, modifiedAtNs: 0n, sizeBytes: 0 };
     for await (const entry of trees.read(directory)) yield { ...entry, path: `${name}/${entry.path}` };
   }
   if (layout.outputs === undefined) return;
   const outputs = Buffer.from(await readOutputsFile(files, { outputs: layout.outputs }, outputReadBytes));
   const read = async (buffer: Buffer, position: number) => outputs.copy(buffer, 0, position);
-  yield { path: outputsName, kind: "File", mode: 0o644, modifiedAt: 0, sizeBytes: outputs.length, read };
-}
-
-function portable(target: string, { files, layout }: SessionFiles): string {
-  const path = rebase(target, files.realRoot, files.root) ?? target;
-  const inside = [...savedDirectories(layout)].map(([name, directory]) => rebase(path, directory, linkPrefix + name));
-  return inside.find((each) => each !== undefined) ?? target;
+  yield { path: outputsName, kind: "File", mode: 0o644, modifiedAtNs: 0n, sizeBytes: outputs.length, read };
 }

@@ -5,7 +5,7 @@
 import { maxPathBytes } from "#api/paths.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { isSpecificPath, pathRewriter, type RewritePaths } from "#util/rewrite-paths.ts";
-import { rebase, type SessionFiles, savedDirectories } from "./format.ts";
+import { linkPrefix, rebase, type SavedLayout, type SessionFiles, savedDirectories } from "./format.ts";
 
 /** Each saved directory, with and without the links in its path. The order is part of the stored format. */
 function pathsOf({ files, layout }: SessionFiles): string[] {
@@ -34,4 +34,17 @@ export function relocator(origin: string, session: SessionFiles): RewritePaths |
     .map((inCode, index) => ({ from: before[index] ?? "", to: after[index - (index % 2)] ?? inCode, inCode }))
     .filter(({ from }) => isSpecificPath(from) && Buffer.byteLength(from) <= maxPathBytes);
   return pathRewriter(moves, ArtifactInvalidError);
+}
+
+/** Returns the target of a symbolic link as an archive stores it. */
+export function portableTarget(target: string, { files, layout }: SessionFiles): string {
+  const path = rebase(target, files.realRoot, files.root) ?? target;
+  const inside = [...savedDirectories(layout)].map(([name, directory]) => rebase(path, directory, linkPrefix + name));
+  return inside.find((each) => each !== undefined) ?? target;
+}
+
+/** Reverses {@link portableTarget}. */
+export function localTarget(target: string, layout: SavedLayout): string {
+  const inside = [...savedDirectories(layout)].map(([name, directory]) => rebase(target, linkPrefix + name, directory));
+  return inside.find((each) => each !== undefined) ?? target;
 }

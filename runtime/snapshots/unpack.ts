@@ -1,5 +1,6 @@
 import { readAll } from "#files/bytes.ts";
-import type { TreeEntry, TreeWriter } from "#files/trees.ts";
+import { allocatedBytes, type ClaimSpace } from "#files/space.ts";
+import { nanosecondsOf, type TreeEntry, type TreeWriter } from "#files/trees.ts";
 import { linkIntoUserWorkspace } from "#files/user-workspace.ts";
 import { readTar, type Visit } from "#runtime/artifacts/read-tar.ts";
 import { outputReadBytes } from "#runtime/outputs/parse.ts";
@@ -7,17 +8,15 @@ import { ArtifactInvalidError } from "#stores/port.ts";
 import { only } from "#stores/streams.ts";
 import { maxRewrittenBytes, type RewritePaths } from "#util/rewrite-paths.ts";
 import {
-  limitCounter,
-  linkPrefix,
+  LimitCounter,
   maxHeaderBytes,
   outputsName,
-  rebase,
-  type SavedLayout,
   type SessionFiles,
   savedDirectories,
   snapshotLimits,
+  snapshotMode,
 } from "./format.ts";
-import { relocator } from "./relocate.ts";
+import { localTarget, relocator } from "./relocate.ts";
 
 const kinds = new Map<string, TreeEntry["kind"]>([
   ["File", "File"],
@@ -35,8 +34,9 @@ export async function unpackSnapshot(
   { files, trees, layout }: SessionFiles,
   bytes: AsyncIterable<Uint8Array>,
   limits = snapshotLimits,
+  claim?: ClaimSpace,
 ): Promise<void> {
-  const count = limitCounter(limits);
+  const counter = new LimitCounter(limits);
   const directories = savedDirectories(layout);
   let current: { readonly prefix: string; readonly writer: TreeWriter } | undefined;
   let relocate: RewritePaths | undefined;
@@ -44,7 +44,10 @@ export async function unpackSnapshot(
   const restore: Visit = async ({ path, type, linkPath, mode, sizeBytes, modifiedAt = 0 }, content) => {
     const isRelocated = sizeBytes <= maxRewrittenBytes && path !== outputsName;
     const relocated = isRelocated ? relocate?.(path, await readAll(content)) : undefined;
-    count(path, relocated?.length ?? sizeBytes);
+    const length = relocated?.length ?? sizeBytes;
+    counter.addBytes(length);
+    counter.addEntry(path);
+    await claim?.(allocatedBytes(length));
     const kind = kinds.get(type);
     const directory = directories.get(path);
     if (kind === "Directory" && directory !== undefined) {
@@ -57,8 +60,15 @@ export async function unpackSnapshot(
     } else if (kind === "File" && path === outputsName && layout.outputs && sizeBytes <= outputReadBytes) {
       await files.writeFile(layout.outputs, await readAll(content));
     } else if (kind !== undefined && current !== undefined && path.startsWith(current.prefix)) {
-      const target = linkPath && local(linkPath, layout);
-      const entry = { path: path.slice(current.prefix.length), kind, mode, modifiedAt, sizeBytes, target };
+      const target = linkPath && localTarget(linkPath, layout);
+      const entry = {
+        path: path.slice(current.prefix.length),
+        kind,
+        mode: snapshotMode(kind, mode),
+        modifiedAtNs: nanosecondsOf(modifiedAt),
+        sizeBytes,
+        target,
+      };
       await current.writer.add(entry, relocated === undefined ? content : only(relocated));
     } else {
       throw new ArtifactInvalidError(`the archive is not a snapshot: it contains the ${type} "${path}"`);
@@ -77,9 +87,4 @@ export async function unpackSnapshot(
   }
   // An earlier release saved these files in /workspace/home, and they may contain that path.
   if (!hasOrigin && layout.userWorkspace !== undefined) await linkIntoUserWorkspace(files, ["home"]);
-}
-
-function local(target: string, layout: SavedLayout): string {
-  const inside = [...savedDirectories(layout)].map(([name, directory]) => rebase(target, linkPrefix + name, directory));
-  return inside.find((each) => each !== undefined) ?? target;
 }

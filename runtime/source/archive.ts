@@ -1,7 +1,9 @@
 /** Unpacks a source that is a folder. The archive comes from a user, so it gets the same checks as a directory artifact. */
+
 import { sourceLimits } from "#api/source.ts";
 import type { UploadRef } from "#api/upload-api.ts";
 import { type Files, FilesError } from "#files/port.ts";
+import { type ClaimSpace, type ReserveSpace, unlimitedSpace } from "#files/space.ts";
 import { receive } from "#runtime/artifacts/stage.ts";
 import { unpackTarGz } from "#runtime/artifacts/unpack.ts";
 import { SourceFailedError } from "#runtime/source/port.ts";
@@ -17,14 +19,18 @@ export function unpackInlineArchive(files: Files, archive: string, directory: st
 /**
  * Downloads an upload, and unpacks it only after its digest is verified. It can be called again after a store failure.
  *
- * @param paths the empty destination, and a directory for the download
+ * @param target the empty destination, and a directory for the download
  * @throws SourceFailedError, StoreUnavailableError
  */
 export function unpackUpload(
   files: Files,
   store: ArtifactStore | undefined,
   upload: UploadRef,
-  { directory, scratch }: { readonly directory: string; readonly scratch: string },
+  {
+    directory,
+    scratch,
+    reserve = unlimitedSpace,
+  }: { readonly directory: string; readonly scratch: string; readonly reserve?: ReserveSpace },
   signal: AbortSignal,
 ): Promise<void> {
   return blameSource("source.upload", async () => {
@@ -35,18 +41,29 @@ export function unpackUpload(
     }
     const path = `${scratch}/source.tar.gz`;
     try {
-      await receive(files, store, { ...(await locateUpload(store, upload.digest)), ...upload }, path, signal);
-      const file = await files.openFile(path);
-      await unpack(files, file.read(), directory, signal).finally(() => file.close());
+      await reserve(upload.sizeBytes, async (claim) => {
+        await receive(files, store, { ...(await locateUpload(store, upload.digest)), ...upload }, path, {
+          signal,
+          claim,
+        });
+        const file = await files.openFile(path);
+        await unpack(files, file.read(), directory, signal, claim).finally(() => file.close());
+      });
     } finally {
       await files.remove(path);
     }
   });
 }
 
-async function unpack(files: Files, bytes: AsyncIterable<Uint8Array>, directory: string, signal: AbortSignal) {
+async function unpack(
+  files: Files,
+  bytes: AsyncIterable<Uint8Array>,
+  directory: string,
+  signal: AbortSignal,
+  claim?: ClaimSpace,
+) {
   await files.makeDirectory(directory);
-  await unpackTarGz(files, abortable(bytes, signal), directory, sourceLimits, { allowsDotPrefix: true });
+  await unpackTarGz(files, abortable(bytes, signal), directory, sourceLimits, { allowsDotPrefix: true, claim });
 }
 
 async function blameSource(field: string, work: () => Promise<void>): Promise<void> {

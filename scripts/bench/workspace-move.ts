@@ -59,7 +59,7 @@ export async function measure(
     const download = await afterSync(() => sh(`mkdir floor-${round}; ${curl} | tar -xC floor-${round}`));
     let archive = "";
     const save = await afterSync(async () => {
-      archive = await storeWorkspace(workspace, store, "job", signal);
+      archive = await storeWorkspace(workspace, store, { id: "job", diskBytes: 0 }, signal);
     });
     await sh(`mv job original-${round}`);
     const restore = await afterSync(() => loadWorkspace(workspace, store, archive, signal));

@@ -128,6 +128,7 @@ export const adapters: readonly string[] = [
   "lib/files/remove-tree.ts",
   "lib/files/system-files.ts",
   "lib/files/system-trees.ts",
+  "lib/files/native-calls.ts",
   "runtime/references/system-references.ts",
   "runtime/source/directory-size.ts",
   "runtime/source/install-checkout.ts",

@@ -5,7 +5,7 @@ import { memoryTrees } from "#files/testing/memory-trees.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import { TokenIssuer } from "#runtime/agent/identity/token-issuer.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
-import { packSnapshot } from "#runtime/snapshots/pack.ts";
+import { packWorkspace } from "#runtime/snapshots/pack-workspace.ts";
 import { workspaceFiles } from "#runtime/snapshots/transfer.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import { AgentWorld } from "./support/agent-world.ts";
@@ -92,7 +92,7 @@ test("the archive of a workspace has no token, even if the step is running and h
   await world.until(() => printed().includes("***"));
   const { files } = world;
   const saved = workspaceFiles({ files, trees: memoryTrees(files) }, workspaceLayout(files.root, "ws"));
-  const archive = Buffer.concat(await Array.fromAsync(packSnapshot(saved))).toString();
+  const archive = Buffer.concat(await Array.fromAsync(packWorkspace(saved))).toString();
   expect(await token()).toBe("jwt-token-1");
   expect(archive.match(/password|jwt-token/g)).toEqual(["password"]);
 });

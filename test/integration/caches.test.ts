@@ -1,7 +1,9 @@
 /** The built-in cache actions with the agent's side of the exchange, on real files. Each job has a separate agent. */
+
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { unlimitedSpace } from "#files/space.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
 import { CacheKeeper } from "#runtime/agent/caches/cache-keeper.ts";
@@ -26,7 +28,8 @@ function namespace(budgetBytes = 1_000_000) {
     const [files, directory, exited] = [await openSystemFiles(root), `${root}/cache`, new AbortController()];
     await files.makeDirectory(directory);
     const caches = keeper({ store: { ...store, ...changes } });
-    const deps = { caches, files, clock, random, transfers: new Semaphore(1), directory, scopes };
+    const disk = { reserver: () => unlimitedSpace };
+    const deps = { disk, caches, files, clock, random, transfers: new Semaphore(1), directory, scopes };
     const serving = serveCaches(deps, exited.signal);
     onTestFinished(() => {
       exited.abort();

@@ -4,8 +4,8 @@ import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { hasDiskPressure } from "#controllers/pods.ts";
-import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { hasDiskPressure, spaceOf } from "#controllers/pods.ts";
+import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { componentEntry } from "./support/entry.ts";
 import { krtHere } from "./support/krt-in-process.ts";
@@ -70,6 +70,29 @@ test("a step can remove TMPDIR, or replace it with a file or a link", async () =
   const tmp = /tmp=(\/\S+)/.exec((await krt("workflow", "logs", "replace")).out)?.[1] ?? expect.unreachable();
   await eventually(() => existsSync(tmp)).toBe(false);
   expect(await readdir(target)).toEqual(["kept"]);
+});
+
+test("a download that cannot fit fails without filling the Pod, and finished jobs make space for a download that can", async () => {
+  const produce =
+    'cd "$KRUNTIME_ARTIFACTS_DIR"; mkdir huge large; truncate -s 110M huge/file; truncate -s 70M large/file';
+  await cluster.create(runs, bashRun("producer", produce));
+  const { status } = await cluster.finished("producer");
+  async function consume(name: string) {
+    const ref = status?.artifactRefs?.find((one) => one.name === name) ?? expect.unreachable();
+    await cluster.create(runs, bashRun(name, "test -s in/file", { artifactInputs: [{ ref, path: "in" }] }));
+    return (await cluster.finished(name)).status;
+  }
+  expect(await consume("huge")).toMatchObject({
+    reason: "ArtifactInputFailed",
+    message: expect.stringContaining("the Pod can hold only 95"),
+  });
+
+  await start("in-the-way", write(40));
+  expect(await phaseOf("in-the-way")).toBe("Succeeded");
+  expect(await consume("large")).toMatchObject({ phase: "Succeeded" });
+  await eventually(runsWithFiles).not.toContain("in-the-way");
+  const freeBytes = async () => (await cluster.client.of(pods).list({ namespace })).items.map(spaceOf)[0]?.freeBytes;
+  await eventually(freeBytes).toBeGreaterThan(90 * 2 ** 20);
 });
 
 test("the files of successful jobs make space first, and a fast writer does not fail for the files of a failed job", async () => {

@@ -1,3 +1,4 @@
+import { restoreBytesOf } from "#api/disk-space.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { defaultMaxBackoffMs } from "#api/runs.ts";
 import { awaitsFirstRun } from "#api/workspace-binding.ts";
@@ -62,7 +63,7 @@ export function planBooking(facts: BookingFacts): BookingPlan {
 }
 
 /** A nomination does not expire while its Pod is available, because a slow controller would still bind the workspace there. */
-function planUnbound({ slot, now }: BookingFacts, { run, nominatedPodUID, ageMs }: NextRun): BookingPlan {
+function planUnbound({ workspace, slot, now }: BookingFacts, { run, nominatedPodUID, ageMs }: NextRun): BookingPlan {
   const unplaced: BookingPlan =
     ageMs < maxUpdateWaitMs
       ? { standing: "first", due: now + Math.ceil(maxUpdateWaitMs - ageMs) }
@@ -71,7 +72,13 @@ function planUnbound({ slot, now }: BookingFacts, { run, nominatedPodUID, ageMs 
   const key = podKey(run.namespace, nominatedPodUID);
   const view = slot(key)?.view;
   if (view?.availability !== "available" || view.pool !== run.pool) return { ...unplaced, podKey: key };
-  const booking: Booking = { kind: "nominated", podKey: key, requests: run.requests };
+  const diskBytes = (run.diskBytes ?? 0) + restoreBytesOf(workspace);
+  const booking: Booking = {
+    kind: "nominated",
+    podKey: key,
+    requests: run.requests,
+    ...(diskBytes > 0 && { diskBytes }),
+  };
   return { standing: "nominated", booking, grant: { booking, handoffMs: 0 }, podKey: key };
 }
 

@@ -20,7 +20,7 @@ export const shortMessage = 128;
 export const jobBytes = 256;
 
 /** The size of a job's move and of the ID of its archive, without the image. */
-export const moveBytes = 320;
+export const moveBytes = 336;
 
 /** The failure for outputs that no longer fit into the status. */
 export const outputsTooLarge = {

@@ -38,7 +38,14 @@ export async function stage(
   const { artifactInputs: inputs = [] } = run.spec;
   // The saved files of a paused session already contain the inputs.
   if (inputs.length === 0 || run.status?.snapshot !== undefined) return { type: "STAGED" };
-  const request = { inputs, layout, owner: stagingOwner(run), limits: deps.artifactLimits.tree, signal };
+  const request = {
+    inputs,
+    layout,
+    owner: stagingOwner(run),
+    limits: deps.artifactLimits.tree,
+    signal,
+    reserve: pools.disk.reserver(signal),
+  };
   try {
     await withStore({ deps, pools }, run, signal, (store) => stageInputs(deps.files, store, request));
     return { type: "STAGED" };

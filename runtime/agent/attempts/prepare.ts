@@ -185,8 +185,8 @@ async function writeFolder(
   if (archive !== undefined) {
     await context.pools.transfer.run(() => unpackInlineArchive(files, archive, directory, signal), signal);
   } else if (upload !== undefined) {
-    const paths = { directory, scratch: layout.attemptDirectory };
-    await withStore(context, run, signal, (store) => unpackUpload(files, store, upload, paths, signal));
+    const target = { directory, scratch: layout.attemptDirectory, reserve: context.pools.disk.reserver(signal) };
+    await withStore(context, run, signal, (store) => unpackUpload(files, store, upload, target, signal));
   } else {
     return undefined;
   }

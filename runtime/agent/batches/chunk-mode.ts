@@ -105,6 +105,7 @@ async function runChunk(
             batchUid,
             limits: deps.artifactLimits.tree,
             reveals: revealing(attempt.log.secrets),
+            reserve: context.pools.disk.reserver(signal),
             withStore: needingStore,
           })
         : undefined;

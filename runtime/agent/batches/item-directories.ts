@@ -1,9 +1,11 @@
 /** Gives each item a separate working directory with its input file, and stores the files that the item leaves there. */
+
 import { createHash } from "node:crypto";
 import { maxItemEntries, maxItemPathBytes } from "#api/batch-limits.ts";
 import type { ItemFile } from "#api/gateway/batches.ts";
 import type { UploadRef } from "#api/upload-api.ts";
 import type { Files } from "#files/port.ts";
+import type { ReserveSpace } from "#files/space.ts";
 import { BlockReader } from "#runtime/artifacts/block-reader.ts";
 import { readFile } from "#runtime/artifacts/collect.ts";
 import type { TreeLimits } from "#runtime/artifacts/limits.ts";
@@ -22,6 +24,7 @@ export interface DirectoriesContext {
   readonly root: string;
   readonly batchUid: string;
   readonly limits: TreeLimits;
+  readonly reserve: ReserveSpace;
   /** Returns whether a name contains the value of a Secret. */
   reveals(name: string): boolean;
   withStore<T>(transfer: (store: ArtifactStore) => Promise<T>): Promise<T>;
@@ -69,8 +72,10 @@ export class ItemDirectories {
 
   /** Creates the directories. Whatever an earlier attempt of an item has left is removed. */
   prepare(items: ItemList): Promise<void> {
-    const { files, root, withStore } = this.#context;
-    return withStore(async (store) => {
+    const { files, root, withStore, reserve } = this.#context;
+    let bytes = 0;
+    for (const { index } of items) bytes += this.#inputs.get(index)?.sizeBytes ?? 0;
+    const download = async (store: ArtifactStore) => {
       let reader: BlockReader | undefined;
       let position: number | undefined;
       let last: string | undefined;
@@ -96,7 +101,8 @@ export class ItemDirectories {
       }
       const stagedAt = (last && (await files.stat(last))?.changedAt) || 0;
       for (const { index } of items) this.#stagedAt.set(index, stagedAt);
-    });
+    };
+    return withStore((store) => reserve(bytes, () => download(store)));
   }
 
   async #write(path: string, input: InputFile, reader: BlockReader): Promise<void> {

@@ -1,4 +1,5 @@
 /** Serves the requests of one attempt, as `api/cache-api.ts` describes. The program controls every file in the directory. */
+
 import { CacheRequest, type CacheResponse } from "#api/cache-api.ts";
 import { checkSchema } from "#api/check-schema.ts";
 import type { Files } from "#files/port.ts";
@@ -10,6 +11,7 @@ import { errorMessage } from "#util/error-message.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { retryTransient } from "../retry.ts";
 import type { Semaphore } from "../semaphore.ts";
+import type { DiskSpace } from "../storage/disk-space.ts";
 import type { CacheKeeper } from "./cache-keeper.ts";
 import { groupOf } from "./entries.ts";
 
@@ -19,6 +21,7 @@ export interface CacheServerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly transfers: Semaphore;
+  readonly disk: Pick<DiskSpace, "reserver">;
   readonly directory: string;
   /** The program reads from all scopes, and writes to the first. */
   readonly scopes: readonly string[];
@@ -78,7 +81,7 @@ interface Transfer {
 }
 
 async function perform(
-  { caches, files, scopes }: CacheServerDeps,
+  { caches, files, scopes, disk }: CacheServerDeps,
   { operation, version, keys }: CacheRequest,
   transfer: Transfer,
 ): Promise<CacheResponse> {
@@ -94,7 +97,8 @@ async function perform(
   const match = await caches.find(groups, keys);
   if (match === undefined) return {};
   try {
-    if (operation === "restore") await receive(files, caches.read(match), transfer);
+    const reserve = disk.reserver(transfer.signal, retryMs);
+    if (operation === "restore") await reserve(match.sizeBytes, () => receive(files, caches.read(match), transfer));
     return { key: match.record.key };
   } catch (error) {
     if (error instanceof ArtifactMissingError) return {};

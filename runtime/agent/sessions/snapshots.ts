@@ -54,7 +54,13 @@ export async function restoreSession(
     const ref = paused ?? (name === undefined ? undefined : await findSnapshot(deps, name, signal));
     if (ref === undefined) return undefined;
     const load = (store: ArtifactStore | undefined) =>
-      loadSnapshot({ files, trees, layout }, requireStore(store, deps), ref, signal);
+      loadSnapshot(
+        { files, trees, layout },
+        requireStore(store, deps),
+        ref,
+        signal,
+        context.pools.disk.reserver(signal),
+      );
     await withStore(context, run, signal, load, clock.now() + clientRetryMs);
     return undefined;
   } catch (error) {

@@ -1,4 +1,5 @@
 import { publish } from "#agent-link/agent-lease.ts";
+import { formatSpace, spaceStepOf, usableBytesOf } from "#api/disk-space.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
 import { type DiskReport, evictionThresholdOf, maxEvictions } from "#api/workspace-eviction.ts";
@@ -7,6 +8,7 @@ import type { ExecutorHealth, StorageUsage } from "#runtime/executor-client.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import type { AgentDeps } from "../deps.ts";
+import type { DiskSpace } from "./disk-space.ts";
 import { bytesAbove, type EvictionCandidate, selectEvictions, totalBytes } from "./select-evictions.ts";
 import type { WorkspaceView } from "./workspaces.ts";
 
@@ -18,6 +20,10 @@ interface Measurement {
   removedAt?: number;
 }
 
+type Downloads = Pick<DiskSpace, "wantedBytes" | "unwrittenBytes">;
+
+const noDownloads: Downloads = { wantedBytes: 0, unwrittenBytes: 0 };
+
 /** How often a report that asks for something is written again, in case the Lease was deleted. */
 const republishMs = 60_000;
 /** How long `status.activeRuns` may still count a Run that has ended. */
@@ -26,11 +32,21 @@ const statusLagMs = 10_000;
 const isReleased = ({ metadata, status }: PersistentWorkspace): boolean =>
   metadata.deletionTimestamp !== undefined || status?.phase === "Released";
 
+const isNearlyEmpty = ({ usedBytes, capacityBytes }: StorageUsage): boolean =>
+  usedBytes < spaceStepOf(capacityBytes) / 2;
+
+function spaceOf(storages: readonly StorageUsage[], evictableBytes: number): Pick<DiskReport, "space"> {
+  if (storages.length === 0) return {};
+  const total = Math.min(...storages.map(({ capacityBytes }) => usableBytesOf(capacityBytes)));
+  const free = Math.min(...storages.map(({ capacityBytes, usedBytes }) => usableBytesOf(capacityBytes) - usedBytes));
+  return { space: formatSpace({ freeBytes: free + evictableBytes, totalBytes: total }) };
+}
+
 /** Reports disk pressure, and the workspaces that should be deleted. See `api/workspace-eviction.ts` for the protocol. */
 export class DiskReporter {
   readonly #deps: AgentDeps;
   readonly #view: WorkspaceView;
-  /** By workspace UID. Nothing is measured while the disk is less than half full. */
+  /** By workspace UID. Nothing is measured while the disk is nearly empty. */
   readonly #sizes = new Map<string, Measurement>();
   readonly #firstSeen = new WeakMap<PersistentWorkspace, number>();
   #published: DiskReport | undefined;
@@ -54,12 +70,18 @@ export class DiskReporter {
   }
 
   /** Updates the report. It never rejects, and does nothing while an earlier update is in progress. */
-  async update({ storages = [], diskPressure }: ExecutorHealth): Promise<void> {
+  async update({ storages = [], diskPressure }: ExecutorHealth, downloads = noDownloads): Promise<void> {
     if (this.#isUpdating || storages.length === 0 || this.#deps.oneRun !== undefined) return;
     this.#isUpdating = true;
     try {
-      const filling = storages.filter((one) => one.holdsWorkspaces && bytesAbove("HalfFull", one) > 0);
-      await this.#publish({ pressure: Boolean(diskPressure), evict: await this.#select(filling) });
+      const ofWorkspaces = storages.filter(({ holdsWorkspaces }) => holdsWorkspaces);
+      // Downloads count as written, so that unused workspaces make way for them.
+      const expected = ofWorkspaces.map((one) => ({
+        ...one,
+        usedBytes: one.usedBytes + downloads.wantedBytes + downloads.unwrittenBytes,
+      }));
+      const { evict, evictableBytes } = await this.#select(expected);
+      await this.#publish({ pressure: Boolean(diskPressure), evict, ...spaceOf(expected, evictableBytes) });
     } catch (error) {
       this.#deps.logger.warn("could not report the Pod's disk usage; retrying", { error });
     } finally {
@@ -67,10 +89,11 @@ export class DiskReporter {
     }
   }
 
-  async #select(storages: readonly StorageUsage[]): Promise<string[]> {
+  async #select(storages: readonly StorageUsage[]): Promise<{ evict: string[]; evictableBytes: number }> {
     const { clock, self } = this.#deps;
-    this.#expectsSpace = storages.length > 0;
-    if (storages.length === 0) return [];
+    const isFilling = storages.some((one) => bytesAbove("HalfFull", one) > 0);
+    this.#expectsSpace = isFilling;
+    if (storages.every(isNearlyEmpty)) return { evict: [], evictableBytes: 0 };
     const workspaces = [...this.#view.values()].filter(({ status }) => status?.boundPodUID === self.podUid);
     const measuredAt = clock.monotonic() - Math.max(...storages.map(({ ageMs }) => ageMs));
     // The usage still counts these files. Ignoring that would delete more workspaces than necessary.
@@ -92,8 +115,11 @@ export class DiskReporter {
     const selected = storages.flatMap((storage) =>
       selectEvictions({ ...storage, usedBytes: storage.usedBytes - totalBytes(leaving) }, candidates),
     );
-    this.#expectsSpace = selected.length > 0 || leaving.length > 0;
-    return [...new Set(selected)].slice(0, maxEvictions);
+    this.#expectsSpace = isFilling && (selected.length > 0 || leaving.length > 0);
+    return {
+      evict: [...new Set(selected)].slice(0, maxEvictions),
+      evictableBytes: totalBytes([...candidates, ...leaving]),
+    };
   }
 
   /**

@@ -1,6 +1,8 @@
 /** Copies the files of a workspace to and from the artifact store. */
+
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { workspaceLayout } from "#files/layout.ts";
+import { NoDiskSpaceError } from "#files/space.ts";
 import { prepareWorkspace, removeWorkspace, restoreWorkspace } from "#files/workspaces.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { loadWorkspace, storeWorkspace, workspaceFiles } from "#runtime/snapshots/transfer.ts";
@@ -29,6 +31,8 @@ const missingArchive =
 const saveRetryMs = 60_000;
 /** The limit for a transfer, including the wait for the store. */
 const timeoutMs = 3_600_000;
+/** How long one try of a restore waits for disk space, while it holds a slot for transfers. */
+const spaceWaitMs = 15_000;
 const executorRetryMs = 15_000;
 
 /** Saves a workspace in which no Run is active, and returns the ID of the archive. */
@@ -46,11 +50,18 @@ export async function saveFiles(
   const layout = workspaceLayout(files.root, name);
   // This fails if the files are missing, which must not result in an empty archive.
   await workspaces.prepare(workspace, (used) => prepareWorkspace(files, layout, { uid, used }));
+  let diskBytes = 0;
+  for (const path of [layout.directory, layout.reserved]) diskBytes += (await deps.diskUsage?.(path)) ?? 0;
   const until = clock.now() + saveRetryMs;
   const mayWait = () => context.isLeaving() || clock.now() < until;
   // Each upload has a new name, so that a restarted agent cannot replace an archive that it has reported.
   return transfer(context, signal, mayWait, (store, limited) =>
-    storeWorkspace(workspaceFiles(deps, layout), store, `${request}.${hash8(random.uuid())}`, limited),
+    storeWorkspace(
+      workspaceFiles(deps, layout),
+      store,
+      { id: `${request}.${hash8(random.uuid())}`, diskBytes },
+      limited,
+    ),
   );
 }
 
@@ -63,8 +74,12 @@ export function restoreFiles(
   const { deps, workspaces } = context;
   const { metadata, spec } = workspace;
   const layout = workspaceLayout(deps.files.root, metadata.name);
-  const load = (store: CacheStore, limited: AbortSignal) =>
-    loadWorkspace(workspaceFiles(deps, layout), store, spec.restoreFrom?.archive ?? "", limited);
+  async function load(store: CacheStore, limited: AbortSignal): Promise<void> {
+    // The files of an earlier try would take the space that this try needs.
+    await removeWorkspace(deps.files, layout);
+    const reserve = context.pools.disk.reserver(limited, spaceWaitMs);
+    await loadWorkspace(workspaceFiles(deps, layout), store, spec.restoreFrom?.archive ?? "", limited, reserve);
+  }
   return workspaces.prepare(workspace, async () => {
     try {
       await restoreWorkspace(deps.files, layout, metadata.uid, () => transfer(context, signal, () => true, load));
@@ -85,7 +100,8 @@ export async function hasProcesses(deps: AgentDeps, name: string, signal: AbortS
 }
 
 /** Unlike an artifact, a workspace also waits for a store that rejects it, for example while a key is rotated. */
-const canPass = (error: unknown): boolean => error instanceof StoreUnavailableError;
+const canPass = (error: unknown): boolean =>
+  error instanceof StoreUnavailableError || (error instanceof NoDiskSpaceError && error.isTemporary);
 
 /** Repeats `work` while its error can pass and `mayWait` allows it. */
 async function transfer<T>(

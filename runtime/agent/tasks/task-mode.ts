@@ -29,7 +29,7 @@ export const taskMode: CreateRunMode = (context, attempt) => ({
 function cacheServerOf({ deps, pools }: AttemptContext, { run, layout }: Attempt): CacheServerDeps | undefined {
   const [{ caches }, scopes] = [deps, run.spec.mode?.task?.cache?.scopes];
   if (scopes === undefined || !caches?.budgetBytes) return undefined;
-  return { ...deps, caches, scopes, transfers: pools.transfer, directory: layout.cache };
+  return { ...deps, caches, scopes, transfers: pools.transfer, disk: pools.disk, directory: layout.cache };
 }
 
 /** Logs a task's output and reports its exit. This continues while the program is being killed, so its last output is logged. */

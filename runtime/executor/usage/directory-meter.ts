@@ -56,6 +56,8 @@ export class DirectoryMeter {
     const { bytes, recentBytes, entries } = await read();
     // A Run is not to blame for the files that its workspace already had, even if they were not measured before it started.
     const growth = Math.min(bytes - this.bytes, recentBytes);
+    // The agent restores a workspace before any Run uses it.
+    this.wasUsed ||= bytes > this.bytes;
     this.bytes = bytes;
     this.measuredAt = this.#clock.monotonic();
     this.costMs = Math.min(this.measuredAt - start, entries * maxMsPerEntry);

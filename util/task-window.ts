@@ -1,0 +1,43 @@
+/** Keeps a few tasks in progress at a time, and returns their results in order. */
+export class TaskWindow<T> {
+  readonly #size: number;
+  readonly #tasks: Promise<T>[] = [];
+
+  constructor(size: number) {
+    this.#size = size;
+  }
+
+  /** If the window is now full, returns its oldest task, which the caller must await. */
+  add(task: Promise<T>): Promise<T> | undefined {
+    task.catch(() => {}); // the error is reported when it is this task's turn
+    return this.#tasks.push(task) < this.#size ? undefined : this.#tasks.shift();
+  }
+
+  /** Returns the results of the remaining tasks. */
+  rest(): Promise<T[]> {
+    return Promise.all(this.#tasks);
+  }
+
+  /** Resolves when no task is in progress, even after an error. */
+  async settled(): Promise<void> {
+    await Promise.allSettled(this.#tasks);
+  }
+}
+
+/** Maps up to `count` items concurrently, and yields the results in order. */
+export async function* mapAhead<T, R>(
+  items: AsyncIterable<T>,
+  count: number,
+  map: (item: T) => Promise<R>,
+): AsyncGenerator<R> {
+  const tasks = new TaskWindow<R>(count);
+  try {
+    for await (const item of items) {
+      const oldest = tasks.add(map(item));
+      if (oldest !== undefined) yield await oldest;
+    }
+    yield* await tasks.rest();
+  } finally {
+    await tasks.settled();
+  }
+}
