@@ -36,6 +36,8 @@ export const agentVersions = {
   savedWorkspaces: 7,
   /** Restores version 2 of saved workspaces. */
   exactWorkspaces: 8,
+  /** Keeps the included store running for a workspace whose save is only expected. */
+  expectedSaves: 8,
   current: 8,
 } as const;
 

@@ -115,6 +115,8 @@ export const annotations = {
   diskPressure: "kruntimes.io/disk-pressure",
   /** On a Runtime Pod, the free and total bytes for restores and downloads, as `FREE/TOTAL`. */
   diskSpace: "kruntimes.io/disk-space",
+  /** Set to `true` on the workspace of a job that had to stay on a cordoned node, because no other Pod could take it. */
+  saveExpected: "kruntimes.io/save-expected",
   /** On the ReplicaSet of an isolated Pod, the UID of the only workspace that can use the Pod. */
   reservedFor: "kruntimes.io/reserved-for",
   /** On the Lease of a Runtime Pod, the address and certificate of its agent, as JSON. */

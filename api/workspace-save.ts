@@ -26,6 +26,12 @@ export interface RetryReport {
 export const pendingSave = ({ save }: Pick<PersistentWorkspaceStatus, "save"> = {}): string | undefined =>
   save?.archive === undefined ? save?.request : undefined;
 
+/** Whether the workspace has yet to leave a cordoned node. It then needs another Pod, and the store must not shut down. */
+export const expectsSave = ({ metadata, status }: PersistentWorkspace): boolean =>
+  metadata.annotations?.[annotations.saveExpected] !== undefined &&
+  status?.phase === "Bound" &&
+  status.save?.archive === undefined;
+
 /** Returns the ID of the restore that the agent has yet to finish. */
 export const pendingRestore = ({ metadata, spec, status }: PersistentWorkspace): string | undefined =>
   spec.restoreFrom !== undefined && status?.restoreTime === undefined ? `${metadata.uid}-restore` : undefined;

@@ -12,4 +12,5 @@ runtimes:
       limits: { memory: 8Gi }
     workspace:
       emptyDir: { sizeLimit: 20Gi }
+    # This exceeds the 15 minutes that an update of an EKS managed node group waits for a drain. There, use at most 7m.
     drainTimeout: 30m

@@ -29,7 +29,8 @@ artifacts:
     # Name of an existing PersistentVolumeClaim. If empty, the chart creates the claim `store-RELEASE`.
     existingClaim: ""
     # With `saveWorkspaces`, the maximum number of seconds for which the server delays its shutdown while saves are pending.
-    shutdownSeconds: 660
+    # By default, it covers the slowest Runtime: twice its `drainTimeout`, plus its `terminationGracePeriod` and a minute.
+    shutdownSeconds: null
     # Resource requests and limits of the server.
     resources:
       requests: { cpu: 50m, memory: 128Mi }

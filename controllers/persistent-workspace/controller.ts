@@ -1,7 +1,7 @@
 import type { PersistentWorkspace, PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { withKstatus } from "#api/kstatus.ts";
-import { labels, workspaceFinalizer } from "#api/labels.ts";
+import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
@@ -32,6 +32,7 @@ import {
   persistentWorkspaceStatus,
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace/machine.ts";
+import { hasDestination, needsDestination } from "./destination.ts";
 import { evictionRequestFor, watchEvictionRequests } from "./eviction.ts";
 import { isOfRunningJob, isPending } from "./jobs.ts";
 import { endOfUse, LastUse } from "./last-use.ts";
@@ -43,6 +44,9 @@ import { UsagePace } from "./usage-pace.ts";
 interface Gathered extends Seen {
   readonly cacheIsStale: boolean;
 }
+
+/** Any Pod, Run or job can free capacity. Few jobs are on cordoned nodes, so they poll instead of watching all of those. */
+const destinationCheckMs = 1000;
 
 export interface WorkspaceController extends Controller {
   /** Reports that the API server has rejected the ReplicaSet for a workspace's containers. No object records that. */
@@ -152,12 +156,30 @@ export function createPersistentWorkspace(
     }
   }
 
-  function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+  async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    await markExpectedSave(informers.workspaces.get(key));
     return reconcileObject<Gathered, PersistentWorkspaceStatus, PersistentWorkspaceEffect>(
       { gather: () => gather(key), step, persist, run, nextWake },
       clock,
       signal,
     );
+  }
+
+  function lacksDestination(workspace: PersistentWorkspace): boolean | undefined {
+    if (!needsDestination(workspace, informers)) return undefined;
+    const all = informers.pods.byIndex("runtime", `${workspace.metadata.namespace}/${workspace.spec.runtime}`);
+    return !hasDestination(workspace, all.filter(isCandidate).filter(isOfPool), informers);
+  }
+
+  /** The mark remains after a destination has appeared, so that autoscaling keeps that Pod. */
+  async function markExpectedSave(workspace: PersistentWorkspace | undefined): Promise<void> {
+    if (workspace?.status?.phase !== "Bound") return;
+    const { uid, resourceVersion, annotations: marks } = workspace.metadata;
+    const isMarked = marks?.[annotations.saveExpected] !== undefined;
+    if (isMarked ? needsDestination(workspace, informers) : !lacksDestination(workspace)) return;
+    const metadata = { uid, resourceVersion, annotations: { [annotations.saveExpected]: isMarked ? null : "true" } };
+    const written = await orNothing(workspaceClient.patch(workspace.metadata, { metadata }));
+    if (written !== undefined) informers.workspaces.noteWrite(written, resourceVersion);
   }
 
   async function gather(key: string): Promise<Gathered | undefined> {
@@ -187,6 +209,7 @@ export function createPersistentWorkspace(
       podNamed: (name) => informers.pods.get(`${namespace}/${name}`),
       activeRuns,
       saving: gatherSaving(workspace, informers.runtimes.get(runtime)),
+      lacksDestination: lacksDestination(workspace),
       evictionRequest: evictionRequestFor(workspace, informers),
       lastCompletion: lastUse.of(key, status),
       usageDue: activeRuns > 0 ? pace.due(uid, clock.now()) : 0,
@@ -322,8 +345,9 @@ export function createPersistentWorkspace(
     }
   }
 
-  function nextWake({ phase }: PersistentWorkspaceStatus, { cacheIsStale }: Gathered): Outcome {
-    return cacheIsStale && phase !== "Lost" ? after(recheckIntervalMs, "a delayed watch event") : done;
+  function nextWake({ phase }: PersistentWorkspaceStatus, seen: Gathered): Outcome {
+    if (seen.lacksDestination !== undefined) return after(destinationCheckMs, "a change in the capacity of other Pods");
+    return seen.cacheIsStale && phase !== "Lost" ? after(recheckIntervalMs, "a delayed watch event") : done;
   }
 
   const runtimeOf = ({ metadata }: Pod | ReplicaSet) => {

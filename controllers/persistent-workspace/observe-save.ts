@@ -23,6 +23,8 @@ export interface SaveState {
   readonly activeRuns: number;
   /** Set if the Runtime has `saveWorkspaces`. */
   readonly saving?: SaveSupport | undefined;
+  /** Whether no other Pod could continue the job. Set only for a running job on a cordoned node. */
+  readonly lacksDestination?: boolean | undefined;
 }
 
 /** Whether the bound Pod can save workspaces. */
@@ -116,6 +118,7 @@ function saveReason(context: Context, status: WorkspaceFields): WorkspaceSave["r
   const pod = livingPod(context, status);
   if (pod === undefined) return undefined;
   if (isDeleting(pod)) return "PodDeletion";
+  if (context.lacksDestination) return spec.save ? "Requested" : undefined;
   if (cordonTimeOf(pod) !== undefined) return "NodeDrain";
   if (spec.save) return "Requested";
   return isDraining(pod) ? "Rollout" : undefined;

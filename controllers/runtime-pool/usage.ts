@@ -8,7 +8,9 @@ import { keyOf } from "#api/meta.ts";
 import { capacityOf } from "#api/runtimes.ts";
 import { evictionThresholdOf } from "#api/workspace-eviction.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
+import { expectsSave } from "#api/workspace-save.ts";
 import type { Informers } from "#controllers/informers.ts";
+import { requestOfJob } from "#controllers/persistent-workspace/destination.ts";
 import { isOfFinishedJob, isOfRunningJob } from "#controllers/persistent-workspace/jobs.ts";
 import { cordonTimeOf } from "#controllers/pods.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
@@ -131,8 +133,11 @@ export function poolUsage(informers: Informers, { keepsPodsForFailedJobs }: Pool
     const { firstRuns, immediate } = workspaceDemandOf(informers, runtime, time.now);
     const capacity = capacityOf(runtime.spec) ?? {};
     const fitting = firstRuns.map(firstRequestOf).filter(({ requests }) => fitsInto(capacity, requests));
+    // A job on a cordoned node moves only when there is a Pod for it.
+    const staying = informers.workspaces.byIndex("runtime", keyOf(runtime)).filter(expectsSave);
+    const destinations = staying.map((workspace) => requestOfJob(workspace, informers));
     return {
-      waiting: { [Symbol.iterator]: () => concat(fitting, backlog.waiting) },
+      waiting: { [Symbol.iterator]: () => concat(destinations, fitting, backlog.waiting) },
       isBinding: immediate + fitting.length > 0,
       waitingRuns: pendingRuns.get(keyOf(runtime)) ?? 0,
       waitingForPods: backlog.count + fitting.length + immediate,

@@ -500,3 +500,17 @@ test.each([
   expect(stdout.includes("kind: MutatingWebhookConfiguration")).toBe(paths.length > 0);
   expect([...new Set(stdout.match(/(?<=path: )\/(submitter|trim)$/gm))]).toEqual(paths);
 });
+
+test.each([
+  [{}, {}, 660],
+  [{ bash: { drainTimeout: "1h30m", terminationGracePeriod: "1500ms" } }, {}, 10_862],
+  [{ bash: { drainTimeout: "1h", enabled: false } }, {}, 660],
+  [{ bash: { drainTimeout: "1h" } }, { shutdownSeconds: 90 }, 90],
+])(
+  "with the Runtimes %j and %j, the included store can delay its shutdown by %i seconds",
+  async (runtimes, store, seconds) => {
+    const artifacts = { saveWorkspaces: true, included: { enabled: true, ...store } };
+    const { stdout } = await render("kruntimes-runtimes", { runtimes, artifacts });
+    expect(stdout).toContain(`terminationGracePeriodSeconds: ${seconds}\n`);
+  },
+);

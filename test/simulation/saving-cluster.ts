@@ -18,8 +18,8 @@ export const read = { name: "read", if: "always()", run: 'sim output color "${CO
 export const gate = { name: "gate", suspend: {} };
 
 /** A cluster whose Runtime saves workspaces, with helpers for the job `build` of the run `ci`. */
-export async function cluster(spec: Partial<RuntimeSpec> = {}) {
-  const calm = await calmWorld({ artifactStore: storeIn("artifacts"), saveWorkspaces: true, ...spec }, 10);
+export async function cluster(spec: Partial<RuntimeSpec> = {}, podStartMs = 10) {
+  const calm = await calmWorld({ artifactStore: storeIn("artifacts"), saveWorkspaces: true, ...spec }, podStartMs);
   const { world } = calm;
   const { user } = world;
   const started: string[] = [];

@@ -85,6 +85,32 @@ seccompProfile: { type: RuntimeDefault }
 store-{{ .Release.Name | replace "." "-" }}
 {{- end }}
 
+{{/* A duration such as 1h30m in seconds, rounded up. */}}
+{{- define "runtimes.seconds" -}}
+{{- $units := dict "ms" 1 "s" 1000 "m" 60000 "h" 3600000 }}
+{{- $ms := 0 }}
+{{- range regexFindAll "[0-9]+[a-z]+" . -1 }}
+{{- $ms = add $ms (mul (regexFind "[0-9]+" . | atoi) (get $units (regexFind "[a-z]+" .))) }}
+{{- end }}
+{{- div (add $ms 999) 1000 }}
+{{- end }}
+
+{{/*
+How long saves can follow the store's eviction. A Runtime's Pod is evicted up to one drain timeout later, and then has a grace
+period of another. Runtimes outside this release can use the store too, so the result always covers the default timeout.
+*/}}
+{{- define "runtimes.storeShutdownSeconds" -}}
+{{- $longest := 600 }}
+{{- range .Values.runtimes }}
+{{- if ne .enabled false }}
+{{- $drain := include "runtimes.seconds" (.drainTimeout | default "5m") }}
+{{- $grace := include "runtimes.seconds" (.terminationGracePeriod | default "") }}
+{{- $longest = max $longest (add (mul 2 $drain) $grace) }}
+{{- end }}
+{{- end }}
+{{- add $longest 60 }}
+{{- end }}
+
 {{- define "runtimes.storeSecret" -}}
 {{ .Values.artifacts.included.existingSecret | default (include "runtimes.storeName" .) }}
 {{- end }}

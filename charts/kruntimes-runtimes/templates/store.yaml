@@ -57,7 +57,7 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if .Values.artifacts.saveWorkspaces }}
-      terminationGracePeriodSeconds: {{ $store.shutdownSeconds | default 660 }}
+      terminationGracePeriodSeconds: {{ $store.shutdownSeconds | default (include "runtimes.storeShutdownSeconds" .) }}
       {{- end }}
       securityContext: { fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch }
       {{- with include "runtimes.podPlacement" (dict "root" . "pod" $store) | trim }}

@@ -3,6 +3,7 @@ import { annotations } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runtimes } from "#api/resources.ts";
 import {
+  expectsSave,
   pendingRestore,
   pendingSave,
   type RetryReport,
@@ -61,6 +62,7 @@ export class WorkspaceTransfers {
         this.sync(name);
       });
     }
+    if (workspace !== undefined && expectsSave(workspace)) void this.#announceSaves();
     if (current !== undefined || workspace === undefined || request === undefined || this.#life.aborted) return;
     if (this.#isSaving(workspace)) void this.#announceSaves();
     if (this.#view.isReferenced(name)) return;
@@ -171,7 +173,7 @@ export class WorkspaceTransfers {
     const { clock, logger, self, savedWorkspaces: store } = this.#context.deps;
     if (this.#isAnnouncing || store === undefined) return;
     this.#isAnnouncing = true;
-    while (!this.#life.aborted && this.#some((one) => this.#isSaving(one))) {
+    while (!this.#life.aborted && this.#some((one) => this.#isSaving(one) || expectsSave(one))) {
       await store
         .put(`${self.podUid}.pending`, only(Buffer.from(self.pod)), { maxBytes: 256, signal: this.#life })
         .catch((error: unknown) => logger.debug("could not announce a save to the store", { error }));

@@ -1,0 +1,60 @@
+/**
+ * Determines whether a job on a cordoned node has somewhere to go. A saved job cannot return to its Pod, and a node can stay
+ * cordoned for hours, so a job without a destination continues until its Pod is evicted.
+ */
+import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { keyOf } from "#api/meta.ts";
+import { capacityOf } from "#api/runtimes.ts";
+import { isDedicated } from "#api/workspace-pod.ts";
+import { controllerOf, type Informers } from "#controllers/informers.ts";
+import { cordonTimeOf, hasDiskPressure } from "#controllers/pods.ts";
+import { pack, plainRequest, type Request } from "#controllers/runtime-pool/demand.ts";
+import { workloadOf } from "#controllers/scheduler/workload.ts";
+import type { Pod } from "#kube/builtin.ts";
+import { isOfRunningJob, isPending } from "./jobs.ts";
+
+const runtimeKeyOf = ({ metadata, spec }: PersistentWorkspace): string => `${metadata.namespace}/${spec.runtime}`;
+
+/** Whether the workspace belongs to a job on a cordoned node that can wait there for a destination. */
+export function needsDestination(workspace: PersistentWorkspace, informers: Informers): boolean {
+  const pod = informers.pods.get(`${workspace.metadata.namespace}/${workspace.status?.boundPod}`);
+  if (pod === undefined || cordonTimeOf(pod) === undefined) return false;
+  if (!isOfRunningJob(workspace) || isDedicated(workspace)) return false;
+  // An older agent would let the included store shut down before the save.
+  if (agentVersionOf(pod) < agentVersions.expectedSaves) return false;
+  return informers.runtimes.get(runtimeKeyOf(workspace))?.spec.saveWorkspaces === true;
+}
+
+/** Returns the capacity that the next step of a workspace's job needs. */
+export function requestOfJob(workspace: PersistentWorkspace, { runs }: Informers): Request {
+  const [owner] = controllerOf(workspace);
+  const run =
+    runs.byIndex("workspace", keyOf(workspace))[0] ??
+    runs.byIndex("requestsIn", `${owner}/${workspace.metadata.name}`)[0];
+  return plainRequest(run === undefined ? { runs: 1 } : workloadOf(run, 0).requests);
+}
+
+/** @param ready the Runtime's Pods that accept new work */
+export function hasDestination(workspace: PersistentWorkspace, ready: readonly Pod[], informers: Informers): boolean {
+  const pods = ready.filter((pod) => !hasDiskPressure(pod) && agentVersionOf(pod) >= agentVersions.exactWorkspaces);
+  // A short Run must not cancel a save. The job will be first in line for the next free slot.
+  if (isLeaving(workspace) || pods.length === 0) return pods.length > 0;
+  const runtime = runtimeKeyOf(workspace);
+  const jobs = informers.workspaces
+    .byIndex("runtime", runtime)
+    .filter((one) => isOfRunningJob(one) && !isDedicated(one));
+  const used = pods.map((pod) => {
+    const runs = informers.runs.byIndex("pod", keyOf(pod));
+    const hasRun = ({ metadata }: PersistentWorkspace) =>
+      runs.some(({ spec }) => spec.workspace?.name === metadata.name);
+    const betweenSteps = jobs.filter((one) => one.status?.boundPodUID === pod.metadata.uid && !hasRun(one));
+    return [...runs.map((run) => workloadOf(run, 0)), ...betweenSteps.map((one) => requestOfJob(one, informers))];
+  });
+  const moving = jobs.filter((one) => isLeaving(one) || (isPending(one) && one.spec.restoreFrom !== undefined));
+  const requests = [...moving, workspace].map((one) => requestOfJob(one, informers));
+  const capacity = capacityOf(informers.runtimes.get(runtime)?.spec ?? {}) ?? {};
+  return pack(used, requests, capacity, Number.POSITIVE_INFINITY).length === pods.length;
+}
+
+const isLeaving = ({ status }: PersistentWorkspace): boolean => status?.save?.request !== undefined;
