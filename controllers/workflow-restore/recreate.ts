@@ -64,8 +64,10 @@ export async function completePlaceholder(
         workflow: "",
         inputs: {},
       }).metadata;
+      const execs = called.metadata.annotations?.[annotations.execs];
       const marked = {
         ...built.annotations,
+        ...(execs !== undefined && { [annotations.execs]: execs }),
         ...groupsAnnotation(inheritedGroups(called.metadata)),
         [annotations.restoredFrom]: called.metadata.uid,
       };

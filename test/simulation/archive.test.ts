@@ -44,7 +44,10 @@ const fixed = { inputs: { code: "0" } };
 const other = { jobs: { other: { "runs-on": "bash", steps: [{ name: "s", run: "sim exits 1" }] } } };
 
 /** The job `test` has failed, and the run and its Workflows have left the cluster. */
-async function archivedFailure(workflow = "ci") {
+async function archivedFailure(
+  workflow = "ci",
+  whileLive?: (calm: Awaited<ReturnType<typeof calmWorld>>) => Promise<void>,
+) {
   const archive = new SimArchive();
   const calm = await calmWorld({ replicas: 1, artifactStore: storeIn(claimName) }, 100, archive);
   const { world } = calm;
@@ -52,6 +55,7 @@ async function archivedFailure(workflow = "ci") {
   for (const name of Object.keys(templates))
     await world.user.of(workflows).create({ metadata: { name, namespace }, spec: templates[name] });
   const original = await world.user.of(workflowRuns).create({ metadata, spec: { workflowRef: { name: workflow } } });
+  await whileLive?.(calm);
   await calm.elapse(30_000);
   for (const name of Object.keys(templates)) await world.user.of(workflows).delete({ name, namespace });
   expect(world.objects(workflowRuns)).toEqual([]);
@@ -95,6 +99,20 @@ test("two simultaneous Retries recreate one run, which keeps its successful jobs
   expect(t.started).toEqual(["test", "check"]);
   const called = t.world.object(workflowRuns, t.live()?.status?.jobs?.call?.workflowRunName ?? "");
   expect(called?.status).toMatchObject({ phase: "Succeeded", jobs: { check: { artifacts: { report: {} } } } });
+});
+
+test("a restored run and its called runs keep the record of their exec commands", async () => {
+  const exec = { time: "2026-01-01T00:00:00Z", job: "check", user: "ann", run: "exec-1", command: "vi plan" };
+  const recorded = { [annotations.execs]: JSON.stringify([exec]) };
+  using t = await archivedFailure("ci", async ({ world, elapse }) => {
+    while (world.objects(workflowRuns).length < 2) await elapse(5);
+    for (const run of world.objects(workflowRuns))
+      await world.user.of(workflowRuns).patch(run.metadata, { metadata: { annotations: recorded } });
+  });
+  await t.retry();
+  await t.elapse(3000);
+  const called = t.world.object(workflowRuns, t.live()?.status?.jobs?.call?.workflowRunName ?? "");
+  expect([t.live()?.metadata.annotations, called?.metadata.annotations]).toMatchObject([recorded, recorded]);
 });
 
 test("after the sweep, a Retry repeats only the failed job of a call, and a Skip continues after the call", async () => {
