@@ -15,5 +15,5 @@ export const variableName = /^[A-Za-z_][A-Za-z0-9_]*$/;
 /** Set to `1` for a background process that kruntimes starts again on another Pod. Such a process does not prevent a save. */
 export const helperVariable = "KRUNTIME_HELPER";
 
-/** Lists, one in each line, the options that a Run with `shared` must not export in `NODE_OPTIONS`. */
+/** Lists, one per line, the options that a Run with `shared` must not export in `NODE_OPTIONS`. */
 export const deniedNodeOptionsVariable = "KRT_DENIED_NODE_OPTIONS";

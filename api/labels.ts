@@ -64,6 +64,8 @@ export const annotations = {
   delivery: "workflows.kruntimes.io/delivery",
   /** On a WorkflowRun that `on.webhook` started, the comma-separated inputs in which the sender's text could select code. */
   untrustedInputs: "workflows.kruntimes.io/untrusted-inputs",
+  /** On such a WorkflowRun, the comma-separated positions of the sender's multiline text, each as `INPUT:START:END`. */
+  senderText: "workflows.kruntimes.io/sender-text",
   /** On a WorkflowRun, a JSON list of the latest commands of `krt workflow exec`. */
   execs: "workflows.kruntimes.io/execs",
   /** On a Run that `krt workflow exec` created, the job or matrix instance whose workspace it uses. */

@@ -9,16 +9,23 @@ import { annotations } from "#api/labels.ts";
 import { stringsInJson } from "#util/json.ts";
 import { codeOptionsIn, maxDeniedOptions, plainOptions } from "#util/node-options.ts";
 import type { InputValue } from "./inputs.ts";
+import type { SenderPart } from "./sender-text.ts";
 import type { WebhookPlan } from "./webhook-trigger.ts";
 
 const countRisks = (text: string): number => (text.match(/\.\./g)?.length ?? 0) + codeOptionsIn(text).length;
 
 /** Returns the names of the inputs to which the sender has added `..` or an option that runs code. */
-export function untrustedInputs(plan: WebhookPlan, inputs: Readonly<Record<string, InputValue>>): string[] {
+export function untrustedInputs(
+  plan: WebhookPlan,
+  inputs: Readonly<Record<string, InputValue>>,
+  sent: readonly SenderPart[],
+): string[] {
   return [...plan.inputs].flatMap(([name, template]) => {
     const value = inputs[name];
     const declared = plan.declared.get(name);
     if (typeof value !== "string" || declared?.type === "choice" || value === declared?.default) return [];
+    if (sent.some(({ input, text }) => input === name && countRisks(text) > 0)) return [name];
+    // Harmless parts can combine, as in `.${{ body.suffix }}`.
     const ownRisks = countRisks(template.text);
     return [value, ...stringsInJson(value)].some((text) => countRisks(text) > ownRisks) ? [name] : [];
   });

@@ -21,7 +21,7 @@ const dayMs = 86_400_000;
 
 /** The gateway evaluates the triggers of all namespaces, and each reference or function call can read the whole body. */
 const maxTriggerBytes = 16_384;
-const maxOperations = 128;
+export const maxOperations = 128;
 
 const countOperations = ({ references, source }: Expression): number =>
   references.size + (source.match(/\w\s*\(/g)?.length ?? 0);

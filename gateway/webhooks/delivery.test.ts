@@ -88,3 +88,13 @@ test.each<[string, object]>([
 ])("admission rejects a mistake in on.webhook%s", (field, trigger) => {
   expect(workflowErrors(specWith(trigger))).toMatchObject([{ path: `spec.on.webhook${field}` }]);
 });
+
+test.each([
+  ["${{ body.a || '../tools' }}", "../uploads"],
+  ["${{ body.a || '--require ./own.js' }}", "--import ./sent.js"],
+])("the fallback in %s is trusted, but does not excuse the sender's %s", (text, a) => {
+  const untrusted = (body: object) =>
+    build({ inputs: { text } }, JSON.stringify(body))?.metadata.annotations?.[annotations.untrustedInputs];
+  expect(untrusted({})).toBeUndefined();
+  expect(untrusted({ a })).toBe("text");
+});

@@ -13,6 +13,7 @@ import { timestamp } from "#util/time.ts";
 import { type FieldError, formatErrors } from "#workflows/field-error.ts";
 import { compileInputs } from "#workflows/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { multilineRanges, senderParts } from "#workflows/sender-text.ts";
 import { untrustedInputs } from "#workflows/webhook-text.ts";
 import { compileWebhook, evaluateWebhook, type WebhookPlan } from "#workflows/webhook-trigger.ts";
 
@@ -44,12 +45,15 @@ export function buildDeliveredRun(workflow: Workflow, delivery: Delivery, now: n
       value === undefined || credentialHeader.test(header) ? [] : [[header, String(value)]],
     ),
   );
-  const decision = evaluateWebhook(plan, { body: parseBody(delivery.body), headers });
+  const request = { body: parseBody(delivery.body), headers };
+  const decision = evaluateWebhook(plan, request);
   if (decision.kind === "skip") return undefined;
   if (decision.kind === "reject") throw new StatusError(failure(422, "Invalid", clip(decision.message, 2048)));
   const requestKey = authentication === "token" ? headers["idempotency-key"] : undefined;
   const key = decision.key.length > 0 ? decision.key : (requestKey ?? hash("sha256", delivery.body));
-  const untrusted = untrustedInputs(plan, decision.inputs);
+  const sent = senderParts(plan, request);
+  const untrusted = untrustedInputs(plan, decision.inputs, sent);
+  const ranges = multilineRanges(sent, decision.inputs);
   const record = {
     authentication,
     sender: headers["user-agent"]?.slice(0, 128),
@@ -64,6 +68,7 @@ export function buildDeliveredRun(workflow: Workflow, delivery: Delivery, now: n
       annotations: {
         [annotations.delivery]: JSON.stringify(record),
         ...(untrusted.length > 0 && { [annotations.untrustedInputs]: untrusted.join(",") }),
+        ...(ranges.length > 0 && { [annotations.senderText]: ranges.join(",") }),
         [annotations.keepUntil]: timestamp(now + plan.duplicateWindowMs),
       },
     },

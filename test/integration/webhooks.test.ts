@@ -188,3 +188,48 @@ test("the author can use .. and NODE_OPTIONS to select code, but the sender cann
     node: { steps: [{}, {}, { outputs: { seen: "1 --require ./own.js --stack-size=900" } }] },
   });
 });
+
+test("a sender's line break adds no entry to a list that the trigger builds", async () => {
+  const inputs = {
+    plain: "TITLE=${{ body.title }}",
+    formatted: "${{ format('NOTE={0}', body.note || 'none') }}",
+    joined: "A=${{ body.line }}${{ body.rest }}",
+    block: "TITLE<<END\n${{ body.title }}\nEND\n${{ body.variables }}",
+  };
+  const append = (input: string) => ({
+    "runs-on": "bash",
+    steps: [
+      { run: `echo "\${{ inputs.${input} }}" >> "$KRUNTIME_ENV"` },
+      { if: "always()", run: 'echo "seen=${BASH_ENV:-unset}$B" >> "$KRUNTIME_OUTPUTS"' },
+    ],
+  });
+  const jobs = {
+    plain: append("plain"),
+    formatted: append("formatted"),
+    joined: append("joined"),
+    block: append("block"),
+    batch: {
+      "runs-on": "bash",
+      env: { LIST: "${{ inputs.plain }}" },
+      batch: { items: "a", run: 'echo "$LIST" >> "$KRUNTIME_OUTPUTS"' },
+    },
+  };
+  const spec = { inputs: { plain: {}, formatted: {}, joined: {}, block: {} }, on: { webhook: { inputs } }, jobs };
+  await cluster.create(workflows, { metadata: { name: "lists", namespace }, spec });
+  const body = JSON.stringify({
+    title: "Fix\nBASH_ENV=a",
+    note: "\nBASH_ENV=b",
+    line: "\n",
+    rest: "BASH_ENV=c",
+    variables: "A=1\nB=2",
+  });
+  const { workflowRun: name } = await post("url", "lists", body, { authorization: `Bearer ${await cluster.token()}` });
+  const rejected = { steps: [{ reason: "OutputsInvalid" }, { outputs: { seen: "unset" } }] };
+  expect((await cluster.workflowFinished(name)).status?.jobs).toMatchObject({
+    plain: rejected,
+    formatted: rejected,
+    joined: rejected,
+    block: { phase: "Succeeded", steps: [{}, { outputs: { seen: "unset2" } }] },
+    batch: { phase: "Failed", message: expect.stringContaining("1 item failed") },
+  });
+});

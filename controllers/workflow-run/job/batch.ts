@@ -19,6 +19,7 @@ import type { BatchWork } from "#workflows/plan.ts";
 import { runtimeName } from "#workflows/runtime-name.ts";
 import { compileScript } from "#workflows/script/compile-script.ts";
 import { languageOf, runtimeLanguage } from "#workflows/script/language.ts";
+import { inputSources } from "../run/input-sources.ts";
 import type { BuiltChild, ChildKind, ChildResult, NotBuilt } from "./child-kind.ts";
 import { envOf, type JobContext, jobValuesOf } from "./context.ts";
 import { batchResources } from "./resources.ts";
@@ -84,7 +85,8 @@ function buildBatch(
   const shell = work.pipefail && language === "bash" ? language : undefined;
   const compiled = compileScript({ text: work.run, expressions: [] }, language, "batch.run", { shell });
   if (!compiled.ok) return { ok: false, message: formatErrors(compiled.errors) };
-  const variables = [...environment.variables, ...embeddedValues(environment.variables, () => [values])];
+  const embedded = embeddedValues(environment.variables, () => [values, ...inputSources(context)]);
+  const variables = [...environment.variables, ...embedded];
   const owner = context.run;
   const belonging = { owner, job: context.job.id, jobAttempt: attempt, runtime: runtime.value };
   const batch = {

@@ -8,6 +8,7 @@ import { untrustedText } from "#workflows/webhook-text.ts";
 import { jobValuesOf } from "../job/context.ts";
 import { stepResources } from "../job/resources.ts";
 import { containerOf, runtimeNameOf, workspaceNameOf } from "../job/workspace.ts";
+import { inputSources } from "../run/input-sources.ts";
 import type { StepContext } from "./context.ts";
 import { handoffSecondsOf } from "./handoff.ts";
 import { stepRunners } from "./runners.ts";
@@ -27,9 +28,9 @@ function mustRunProgram({ if: condition, continueOnError, work }: StepPlan): boo
   return work.kind === "action" ? work.plan.steps.some(mustRunProgram) : work.kind !== "gate";
 }
 
-function callerValues({ action, parent, root }: StepContext): ContextValues[] {
-  const outer = action && outerValues(action.scope);
-  const ofRuns = [parent, root].map((run) => ({ inputs: run?.status?.inputs ?? run?.spec.inputs }));
+function callerValues(context: StepContext): ContextValues[] {
+  const outer = context.action && outerValues(context.action.scope);
+  const ofRuns = inputSources(context);
   return outer?.ok ? [outer.values, ...ofRuns] : ofRuns;
 }
 
