@@ -11,7 +11,6 @@ import type { RunSpec } from "./kinds/run.ts";
 import type { KubeObject } from "./meta.ts";
 import * as resources from "./resources.ts";
 import { isTerminal } from "./runs.ts";
-import { hasEnded } from "./workflow-phases.ts";
 import { pendingRestore } from "./workspace-save.ts";
 
 /** A column of `kubectl get`. Columns with priority 1 appear only with `-o wide`. */
@@ -356,7 +355,8 @@ const workflowRun = defineKind({
       ...[spec.inputs, status?.inputs].flatMap(inputArtifacts).map(([, ref]) => ref),
       ...Object.values(status?.jobs ?? {}).flatMap((job) => Object.values(job.artifacts ?? {})),
     ],
-    saves: hasEnded(status?.phase) ? [] : Object.values(status?.jobs ?? {}).map((job) => job.savedFiles),
+    // A Retry can continue an unsuccessful job from its saved files.
+    saves: Object.values(status?.jobs ?? {}).map((job) => (job.phase === "Succeeded" ? undefined : job.savedFiles)),
   }),
 });
 

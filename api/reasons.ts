@@ -185,6 +185,10 @@ const workspace = {
     "The workspace could not be saved.",
     "Fix the problem in the message. The save is retried while the Pod exists.",
   ],
+  Restoring: [
+    "The saved files are being copied into the workspace.",
+    "If the message reports an error, fix its cause.",
+  ],
   Restored: ["The saved files are in the workspace.", "No action is needed."],
   RestoreFailed: [
     "The saved files could not be restored, so the workspace cannot be used.",

@@ -68,7 +68,8 @@ ${markdownTable(["Statechart", "Description", "Stored in", "States", "Transition
 | --- | --- |
 | A large dot with an arrow | Points to the initial state. |
 | A box with a double border | The work has ended. The state is final unless an arrow, such as a retry, leaves the state or its parent. |
-| A box around other states | A parent state. Its transitions apply to every state inside it. A parent is never stored as a phase. |
+| A box around other states | A parent state. Its transitions apply to every state inside it. |
+| A phase around other states | The inner states are substates, such as \`Saving\` in \`Bound\`. They are derived from the status, so an arrow that ends at the phase continues in the substate that the status shows. |
 | An arrow | A transition. The small dot marks the state or parent state that the transition leaves. |
 | \`EVENT [guard]\` | The event that triggers the transition, and the condition that must be true. Long guards, and several guards of one event, appear below the event. |
 | \`1\`, \`2\`, \`3\` | The order in which a state considers its events, including the events of its parents. The first observed event that a transition accepts wins. Numbers can have gaps. Events without an observer are handled when they are sent. |
@@ -162,7 +163,7 @@ function pictureList(pictures: readonly Picture[]): string {
 function parentTable({ machine }: Lifecycle): string {
   const { states } = nest(machine);
   const rows = states
-    .filter(({ kind }) => kind === "parent")
+    .filter(({ name, kind }) => kind === "parent" && !(name in machine.states))
     .map(({ name, description }) => {
       const children = states.filter(({ parents }) => parents.at(-1) === name);
       return [`\`${name}\``, children.map((child) => `\`${child.name}\``).join(", "), description];

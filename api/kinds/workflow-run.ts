@@ -134,10 +134,12 @@ const verifiedUser = (what: string) =>
 const cleanupTimes = (event: string) => ({
   stopTime: Type.Optional(
     Time(
-      `Time at which ${event}, plus the duration of later suspensions. Cleanup steps have five minutes from this time, plus their timeouts.`,
+      `Time at which ${event}, plus the duration of later pauses. Cleanup steps have five minutes from this time, plus their timeouts.`,
     ),
   ),
-  pauseTime: Type.Optional(Time("Time since which a suspension has paused the time for cleanup.")),
+  pauseTime: Type.Optional(
+    Time("Time since which a suspension or a move to another Pod has paused the time for cleanup."),
+  ),
 });
 
 const nestedStep = {

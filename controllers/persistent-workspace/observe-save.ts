@@ -3,7 +3,7 @@ import type { PersistentWorkspace, WorkspaceSave } from "#api/kinds/persistent-w
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { describeStore } from "#api/store-location.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
-import { pendingRestore, pendingSave, reportOn } from "#api/workspace-save.ts";
+import { pendingRestore, pendingSave, reportOn, retriedError } from "#api/workspace-save.ts";
 import { cordonTimeOf, hasEnded, isDeleting, isDraining, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod, PodTemplateSpec } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
@@ -52,6 +52,8 @@ type Context = SaveState & ReconcileTime;
 const [firstBackoffMs, maxBackoffMs] = [15_000, 600_000];
 
 export const saveObservers: Observers<typeof persistentWorkspaceMachine, Context> = {
+  RESTORE_NEEDED: ({ workspace, now }, { restoreTime }) =>
+    workspace.spec.restoreFrom !== undefined && restoreTime === undefined ? { now } : undefined,
   RESTORED(context, status) {
     const report = restoreReport(context, status);
     // If the Pod is leaving, the archive remains the better copy.
@@ -61,6 +63,10 @@ export const saveObservers: Observers<typeof persistentWorkspaceMachine, Context
   RESTORE_FAILED(context, status) {
     const message = restoreReport(context, status)?.error;
     return message === undefined ? undefined : { message, now: context.now };
+  },
+  TRANSFER_DELAYED({ workspace, now }, status) {
+    const message = retriedError(workspace, pendingSave(status) ?? pendingRestore(workspace));
+    return message === undefined ? undefined : { message, now };
   },
   SAVED({ workspace, now }, status) {
     const archive = reportOn(workspace, pendingSave(status))?.archive;

@@ -7,7 +7,7 @@ import { followsSteps, withCause } from "../work/chain.ts";
 import { pausesCleanup } from "../work/cleanup.ts";
 import { failsToStart } from "../work/start.ts";
 import { endsQueued, unlessCleanupJob } from "./cancel.ts";
-import { leavesPod, movesBetweenSteps, savesAtGate, staysOnPod } from "./move.ts";
+import { atGate, staysOnPod, whileStepsRun } from "./move.ts";
 import { joinsQueue, leavesQueue } from "./queue.ts";
 import { repeat, repeatStopped } from "./retry.ts";
 import { jobSetup } from "./setup.ts";
@@ -18,6 +18,9 @@ import { whileQueued, whileRunning } from "./workspace.ts";
 export type { JobEffect, JobEvent } from "./setup.ts";
 
 const steps = followsSteps({ succeed: updates.succeed, fail: updates.close });
+
+// A job forgets an outdated archive before it can end, because a Retry would continue from that archive.
+const { RESTORE_STARTED: startsRestore, ...movesBetweenSteps } = whileStepsRun.on;
 
 /** The lifecycle of a job with steps. Its phase is derived from their phases. */
 export const jobMachine = jobSetup.createMachine({
@@ -52,7 +55,7 @@ export const jobMachine = jobSetup.createMachine({
             guard: "keptStepsLeftFiles",
             target: "Queued",
             description:
-              "The job continues from its failed step. No workspace is created, so the job fails if its files no longer exist.",
+              "The job continues from its failed step. It uses its existing workspace or its saved files, and fails if they no longer exist.",
             meta: { writer: "controller" },
           },
           {
@@ -82,6 +85,7 @@ export const jobMachine = jobSetup.createMachine({
     },
     Running: {
       description: "The steps are running in order. The job gets its Pod when the first step can start.",
+      meta: whileStepsRun.meta,
       on: {
         STEPS: [
           {
@@ -100,6 +104,7 @@ export const jobMachine = jobSetup.createMachine({
           },
         ],
         QUEUE_SEEN: [joinsQueue, leavesQueue],
+        RESTORE_STARTED: startsRestore,
         STEPS_FINISHED: [
           {
             guard: { type: "failedWithAttemptsLeft", params: ({ event }) => event },
@@ -141,6 +146,7 @@ export const jobMachine = jobSetup.createMachine({
     Suspended: {
       description:
         "A gate in the job is waiting to be resumed. The job's timeout keeps counting, and its files are kept.",
+      meta: atGate.meta,
       on: {
         STEPS: {
           guard: { type: "stepsChanged", params: ({ event }) => event },
@@ -171,12 +177,12 @@ export const jobMachine = jobSetup.createMachine({
           meta: { writer: "controller", reason: "WorkspaceLost" },
         },
         SAVE_PROBLEM: staysOnPod,
-        WORKSPACE_SAVED: leavesPod,
-        GATE_WAITING: savesAtGate,
+        ...atGate.on,
       },
     },
     Stopping: {
       description: "The job is stopping. The running step has been asked to stop, and cleanup steps can still run.",
+      meta: whileStepsRun.meta,
       on: {
         STEPS: {
           guard: { type: "stepsChanged", params: ({ event }) => event },
@@ -186,6 +192,7 @@ export const jobMachine = jobSetup.createMachine({
           meta: { writer: "controller" },
         },
         QUEUE_SEEN: leavesQueue,
+        RESTORE_STARTED: startsRestore,
         STEPS_ENDED: [
           {
             guard: { type: "stoppedOnRequest", params: ({ event }) => event },

@@ -5,6 +5,7 @@
 import type { WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
 import { maxJobMoves } from "#api/kinds/workflow-run.ts";
 import { timestamp } from "#util/time.ts";
+import { substates } from "../lib/substates.ts";
 import { write } from "../lib/write.ts";
 import { facts } from "../work/start.ts";
 import type { JobFields } from "./status.ts";
@@ -63,37 +64,76 @@ function explainStay({ cannotMove: _, ...fields }: JobFields, { message }: Probl
   return { ...fields, ...(message !== undefined && { cannotMove: message }) };
 }
 
-export const leavesPod = {
-  actions: write(leavePod),
-  description:
-    "The job's files were saved between two steps. The job records the archive, and its workspace is deleted.",
-  meta: { writer: "controller" },
-} as const;
-
 export const staysOnPod = {
   actions: write(explainStay),
   description: "The job reports why it cannot move, and continues on its Pod.",
   meta: { writer: "controller" },
 } as const;
 
-export const savesAtGate = {
-  guard: { type: "waitedLong", params: facts<GateWait> },
-  actions: "saveWorkspace",
-  description: "The job asks for its workspace to be saved, so that it needs no Pod while it waits.",
-  meta: { writer: "controller" },
+const locationOf = ({ savedFiles }: JobFields): "InWorkspace" | "Saved" =>
+  savedFiles === undefined ? "InWorkspace" : "Saved";
+
+const inWorkspace = {
+  description: "The job's workspace is responsible for the files. Steps wait while it restores or saves them.",
+  caption: ["Steps run, unless the workspace", "is Saving or Saved (stages 1, 2", "of a move) or Restoring (4)."],
+  on: {
+    WORKSPACE_SAVED: {
+      target: "Saved",
+      actions: write(leavePod),
+      description: "The job's files were saved. The job records the archive, and its workspace is deleted.",
+      meta: { writer: "controller" },
+    },
+  },
 } as const;
 
-/** The transitions of the states in which steps can start. */
-export const movesBetweenSteps = {
-  WORKSPACE_SAVED: leavesPod,
-  RESTORE_STARTED: {
-    actions: write(startRestore),
-    description: "The new workspace exists. The next step waits until the files are restored.",
-    meta: { writer: "controller" },
-  },
-  RESTORE_DUE: {
-    actions: "createWorkspace",
-    description: "A step needs the saved files. The workspace is created again from the archive.",
-    meta: { writer: "controller" },
+const saved = {
+  description: "The files are only in the artifact store. When a step needs them, a new workspace restores them.",
+  caption: ["Move, stage 3 of 4: the old", "workspace is deleted. The next", "step gets a new workspace."],
+  on: {
+    WORKSPACE_SAVED: {
+      actions: write(leavePod),
+      description: "The new workspace was saved before the job had observed it. The job records the newer archive.",
+      meta: { writer: "controller" },
+    },
   },
 } as const;
+
+/** The substates of the phases in which steps can start. */
+export const whileStepsRun = substates(locationOf, {
+  InWorkspace: inWorkspace,
+  Saved: {
+    ...saved,
+    on: {
+      ...saved.on,
+      RESTORE_DUE: {
+        actions: "createWorkspace",
+        description: "A step needs the saved files. The workspace is created again from the archive.",
+        meta: { writer: "controller" },
+      },
+      RESTORE_STARTED: {
+        target: "InWorkspace",
+        actions: write(startRestore),
+        description: "The new workspace exists. The next step waits until the files are restored.",
+        meta: { writer: "controller" },
+      },
+    },
+  },
+});
+
+/** The substates of Suspended. A gate needs no files, so nothing restores them. */
+export const atGate = substates(locationOf, {
+  InWorkspace: {
+    ...inWorkspace,
+    caption: ["A drain or a wait of 10", "minutes starts a move."],
+    on: {
+      ...inWorkspace.on,
+      GATE_WAITING: {
+        guard: { type: "waitedLong", params: facts<GateWait> },
+        actions: "saveWorkspace",
+        description: "The job asks for its workspace to be saved, so that it needs no Pod while it waits.",
+        meta: { writer: "controller" },
+      },
+    },
+  },
+  Saved: { ...saved, caption: ["Stage 3 continues in", "Running or Stopping."] },
+});

@@ -113,7 +113,7 @@ export const jobSetup = setup({
     /** The job's own steps have not begun, but a step is waiting for the Pod or is setting up the services. */
     failedAtStartOfStep: ({ context }, { duringOwnSteps }: { duringOwnSteps?: boolean }) =>
       !duringOwnSteps && (context.status.steps ?? []).some(isActive),
-    /** A Retry from the failed step has kept steps whose files are in the existing workspace. */
+    /** A Retry from the failed step has kept steps whose files are in the existing workspace or in the artifact store. */
     keptStepsLeftFiles: ({ context }) => !noStepEnded(context.status.steps ?? []),
     /** A step has yet to start. */
     aStepIsWaiting: ({ context }) => (context.status.steps ?? []).some(({ phase }) => phase === "Waiting"),

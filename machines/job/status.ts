@@ -116,6 +116,8 @@ export interface KeptSteps {
   readonly filesOf: { readonly attempt: number; readonly collision: number };
   /** The kept steps, followed by the steps that are waiting again. */
   readonly steps: StepStatus[];
+  /** Set if the files are only in the artifact store. */
+  readonly savedFiles?: string;
 }
 
 /** Resets a finished job for a retried run, and keeps the history of its attempts. A job that never started adds no history. */
@@ -136,6 +138,7 @@ export function reopen(
     ...((attempt ?? matrixAttempt) !== undefined && { attempt: opened.attempt }),
     opened,
     ...(keptSteps && { steps: keptSteps.steps, ...(artifacts && { artifacts }), ...(moves && { moves }) }),
+    ...(keptSteps?.savedFiles !== undefined && { savedFiles: keptSteps.savedFiles }),
     ...(history.length > 0 && { attempts: history }),
     ...(former !== undefined && { former }),
     ...(matrix !== undefined && { matrix }),

@@ -1,5 +1,6 @@
 import type { AnyStateMachine } from "xstate";
-import type { TransitionMeta, Writer } from "./meta.ts";
+import type { Writer } from "./meta.ts";
+import { declaredGuard, type Substate, type SubstatesMeta, type SubstateTransitionMeta } from "./substates.ts";
 
 /** A statechart as plain JSON, from which documentation, rules and diffs are generated. */
 export interface StatechartModel {
@@ -16,6 +17,7 @@ export interface StateModel {
   readonly name: string;
   readonly description: string;
   readonly tags: readonly string[];
+  readonly substates?: readonly Substate[];
 }
 
 export interface TransitionModel {
@@ -26,6 +28,8 @@ export interface TransitionModel {
   readonly to: string;
   /** Whether it leaves the state. */
   readonly changesState: boolean;
+  /** Set if a substate of `from` declares the transition. */
+  readonly substate?: { readonly from: string; readonly to: string };
   readonly event: string;
   readonly guard?: string;
   readonly description: string;
@@ -41,7 +45,7 @@ interface Definition {
   readonly guard?: unknown;
   readonly actions: readonly unknown[];
   readonly description?: string;
-  readonly meta?: TransitionMeta;
+  readonly meta?: SubstateTransitionMeta;
 }
 
 /**
@@ -94,7 +98,9 @@ function describeState(machine: AnyStateMachine, node: AnyStateMachine["states"]
   if (node.after.length > 0 || node.invoke.length > 0)
     reject(machine, key, "has timers or actors; statecharts must be pure");
   if (node.entry.length > 0 || node.exit.length > 0) reject(machine, key, "has entry or exit actions");
-  return { name: key, description: node.description ?? reject(machine, key, "has no description"), tags: [...tags] };
+  const description = node.description ?? reject(machine, key, "has no description");
+  const { substates }: SubstatesMeta = node.meta ?? {};
+  return { name: key, description, tags: [...tags], ...(substates && { substates }) };
 }
 
 function describeTransition(
@@ -105,14 +111,16 @@ function describeTransition(
   const { id, from } = source;
   if ((branch.target?.length ?? 0) > 1) reject(machine, id, "has several targets");
   const meta = branch.meta ?? reject(machine, id, "does not specify a writer");
-  const guard = nameOf(branch.guard);
-  if (branch.guard !== undefined && guard === undefined) reject(machine, id, "has an unnamed guard");
+  const declared = declaredGuard(branch);
+  const guard = nameOf(declared);
+  if (declared !== undefined && guard === undefined) reject(machine, id, "has an unnamed guard");
   const to = branch.target?.[0]?.key ?? from;
   const named = branch.actions.map(nameOf).filter((name) => name !== undefined);
   return {
     ...source,
     to,
     changesState: to !== from,
+    ...(meta.substate && { substate: { from: meta.substate.from, to: meta.substate.to } }),
     ...(guard !== undefined && { guard }),
     description: branch.description ?? reject(machine, id, "has no description"),
     writers: list(meta.writer),
@@ -125,6 +133,10 @@ function describeTransition(
 function reject(machine: AnyStateMachine, where: string, what: string): never {
   throw new UnsupportedStatechartError(`${machine.id}: ${where} ${what}`);
 }
+
+/** Whether the transition leads to another phase, or to another substate of its phase. */
+export const leavesSource = ({ changesState, substate }: TransitionModel): boolean =>
+  changesState || substate?.from !== substate?.to;
 
 /** Whether the model's state has the tag `terminal`. */
 export function isTerminalState(model: StatechartModel, state: string): boolean {

@@ -14,7 +14,7 @@ export interface TextLine {
   readonly text: string;
   /** The priority of the event and the letter of the branch, such as `2a`. It is drawn before the text, and includes padding. */
   readonly order?: string;
-  readonly style: "name" | "event" | "guard" | "internal";
+  readonly style: "name" | "caption" | "event" | "guard" | "internal";
   readonly x: number;
   readonly y: number;
   /** The IDs of the flattened transitions that the line stands for. */

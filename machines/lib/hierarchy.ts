@@ -1,6 +1,7 @@
 import type { AnyStateMachine } from "xstate";
-import { describe, type TransitionModel } from "./describe.ts";
+import { describe, leavesSource, type TransitionModel } from "./describe.ts";
 import type { FlattenedMeta, Parent } from "./flatten.ts";
+import { declaredGuard, qualifiedName, type Substate } from "./substates.ts";
 
 /** A statechart as its author wrote it: with parent states, and with each shared transition listed once. */
 export interface NestedStatechart {
@@ -18,6 +19,8 @@ export interface NestedState {
   readonly kind: "atomic" | "terminal" | "parent";
   /** The states that contain this state. The outermost parent comes first. */
   readonly parents: readonly string[];
+  /** Set for a substate of a phase. */
+  readonly substate?: Substate;
 }
 
 /** A transition whose `from` is the state that declares it, which can be a parent. */
@@ -52,13 +55,24 @@ export function nest(machine: AnyStateMachine, ordersEvents = true): NestedState
     }
     states.set(state.name, state);
   };
-  for (const { name, description, tags } of model.states) {
+  for (const { name, description, tags, substates = [] } of model.states) {
     const parents: string[] = [];
     for (const parent of parentsOf(name)) {
       add({ name: parent.name, description: parent.description, kind: "parent", parents: [...parents] });
       parents.push(parent.name);
     }
-    add({ name, description, kind: tags.includes("terminal") ? "terminal" : "atomic", parents });
+    const kind = tags.includes("terminal") ? "terminal" : "atomic";
+    add({ name, description, kind: substates.length > 0 ? "parent" : kind, parents });
+    for (const substate of substates) {
+      const isLeft = model.transitions.some((each) => each.from === name && each.substate?.from === substate.name);
+      add({
+        name: qualifiedName(name, substate.name),
+        description: substate.description,
+        kind: isLeft ? "atomic" : kind,
+        parents: [...parents, name],
+        substate,
+      });
+    }
   }
 
   const ownerOf = (state: string, event: string) =>
@@ -70,24 +84,26 @@ export function nest(machine: AnyStateMachine, ordersEvents = true): NestedState
   );
   const transitions = new Map<string, NestedTransition>();
   for (const flat of model.transitions) {
-    const from = ownerOf(flat.from, flat.event);
+    const owner = ownerOf(flat.from, flat.event);
+    const from = qualifiedName(owner, flat.substate?.from);
     const id = `${from}${flat.id.slice(flat.from.length)}`;
     const known = transitions.get(id);
     // A shared transition can target one of the states that inherit it. It still leaves all the other states.
-    const changesState = flat.changesState || known?.changesState === true;
+    const changesState = leavesSource(flat) || known?.changesState === true;
     const flatIds = [...(known?.flatIds ?? []), flat.id];
-    const siblings = model.transitions.filter((each) => each.from === flat.from && each.event === flat.event);
+    const branches = model.transitions.filter((each) => each.from === flat.from && each.event === flat.event);
+    const siblings = branches.filter((each) => each.substate?.from === flat.substate?.from);
     const index = siblings.indexOf(flat);
-    const guard = machine.states[flat.from]?.transitions.get(flat.event)?.[index]?.guard;
+    const guard = declaredGuard(machine.states[flat.from]?.transitions.get(flat.event)?.[branches.indexOf(flat)] ?? {});
     const otherwise = index > 0 ? "else" : undefined;
     transitions.set(id, {
       ...flat,
       id,
       from,
-      to: changesState ? flat.to : from,
+      to: changesState ? qualifiedName(flat.to, flat.substate?.to) : from,
       changesState,
       flatIds,
-      priority: ordersEvents ? priorities.get(`${from} ${flat.event}`) : undefined,
+      priority: ordersEvents ? priorities.get(`${owner} ${flat.event}`) : undefined,
       branch: siblings.length > 1 ? (index + 10).toString(36) : "",
       condition: flat.guard === undefined ? otherwise : flat.guard + parametersOf(guard),
     });

@@ -1,4 +1,5 @@
-import type { StatechartModel } from "./describe.ts";
+import { leavesSource, type StatechartModel } from "./describe.ts";
+import { qualifiedName } from "./substates.ts";
 import { writerTables } from "./transition-table.ts";
 
 /** A Markdown table; `|` in a cell is escaped. */
@@ -15,12 +16,15 @@ export function stateTable(model: StatechartModel): string {
   };
   return markdownTable(
     ["State", "Meaning", ""],
-    model.states.map(({ name, description, tags }) => [
-      code(name),
-      description,
-      [name === model.initial ? "initial" : "", ...tags.map((tag) => explain(name, tag))]
-        .filter((tag) => tag !== "")
-        .join(", "),
+    model.states.flatMap(({ name, description, tags, substates = [] }) => [
+      [
+        code(name),
+        description,
+        [name === model.initial ? "initial" : "", ...tags.map((tag) => explain(name, tag))]
+          .filter((tag) => tag !== "")
+          .join(", "),
+      ],
+      ...substates.map((each) => [code(qualifiedName(name, each.name)), each.description, "substate"]),
     ]),
   );
 }
@@ -30,10 +34,10 @@ export function transitionTable(model: StatechartModel): string {
   return markdownTable(
     ["From", "Event", "Guard", "To", "Writer", "What happens", "Reasons", "Effects"],
     model.transitions.map((each) => [
-      code(each.from),
+      code(qualifiedName(each.from, each.substate?.from)),
       code(each.event),
       each.guard === undefined ? "" : code(each.guard),
-      each.changesState ? code(each.to) : "stays",
+      leavesSource(each) ? code(qualifiedName(each.to, each.substate?.to)) : "stays",
       each.writers.join(", "),
       `${each.description}${each.reopens ? " This starts a new attempt." : ""}`,
       each.reasons.join(", "),

@@ -5,8 +5,9 @@ import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import { isFatal, type PodProblem } from "./pod-problems.ts";
-import { discardSave, failSave, finishRestore, followsSave, requestSave, type SaveEvent, saveGuards } from "./save.ts";
+import { type SaveEvent, saveGuards } from "./save.ts";
 import * as updates from "./status.ts";
+import { whileBound, whileLost } from "./substates.ts";
 
 /** The controller sends every event. `now` is milliseconds since the epoch. */
 export type PersistentWorkspaceEvent =
@@ -42,6 +43,9 @@ export type PersistentWorkspaceEffect =
   | { type: "requestDeletion" }
   /** Remove the cleanup finalizer, because there are no files to remove. */
   | { type: "removeFinalizer" };
+
+// A save is discarded only after the workspace has proved to be neither lost nor released.
+const { SAVE_UNNEEDED: discardsSave, ...transfers } = whileBound.on;
 
 /** The lifecycle of a PersistentWorkspace. It is bound to one Runtime Pod, and never to another. */
 export const persistentWorkspaceMachine = setup({
@@ -144,30 +148,14 @@ export const persistentWorkspaceMachine = setup({
     Bound: {
       description:
         "The workspace is bound to a Pod, which may or may not be ready. Runs that refer to the workspace run on that Pod.",
+      meta: whileBound.meta,
       on: {
-        RESTORED: {
-          actions: write(finishRestore),
-          description: "The agent has restored the files of `spec.restoreFrom`, so Runs can start.",
-          meta: { writer: "controller", reason: "Restored", inHistory: true },
-        },
+        ...transfers,
         RESTORE_FAILED: {
           target: "Lost",
           actions: [write(updates.lose, { reason: "RestoreFailed" }), "removeFinalizer"],
           description: "The files could not be restored. No Run starts in an empty or partial workspace.",
           meta: { writer: "controller", reason: "RestoreFailed" },
-        },
-        ...followsSave,
-        SAVE_NEEDED: {
-          guard: { type: "saveIsDue", params: ({ event }) => event },
-          actions: write(requestSave),
-          description: "New Runs wait, and the agent saves the files when the running Runs have finished.",
-          meta: { writer: "controller", reason: "Saving", inHistory: true },
-        },
-        SAVE_UNSUPPORTED: {
-          guard: { type: "saveProblemChanged", params: ({ event }) => event },
-          actions: write(failSave),
-          description: "The workspace cannot be saved on this Pod. The status reports the reason.",
-          meta: { writer: "controller", reason: "SaveFailed", inHistory: true },
         },
         LOSE: {
           target: "Lost",
@@ -201,12 +189,7 @@ export const persistentWorkspaceMachine = setup({
           description: "The files of a finished job are deleted before their TTL, to free disk space or an idle Pod.",
           meta: { writer: "controller", reason: "WorkspaceEvicted" },
         },
-        SAVE_UNNEEDED: {
-          guard: { type: "canDiscardSave", params: ({ event }) => event },
-          actions: write(discardSave),
-          description: "The workspace stays on its Pod. Runs can change the files again, so the save is discarded.",
-          meta: { writer: "controller", inHistory: true },
-        },
+        SAVE_UNNEEDED: discardsSave,
         USE: {
           guard: { type: "usersChanged", params: ({ event }) => event },
           actions: write(updates.use),
@@ -276,8 +259,9 @@ export const persistentWorkspaceMachine = setup({
       tags: ["terminal"],
       description:
         "The Pod is lost, and so are any files that are not saved. The workspace is never bound again. Unless its cleanup policy is Retain, it is deleted once it has been unused for its TTL.",
+      meta: whileLost.meta,
       on: {
-        ...followsSave,
+        ...whileLost.on,
         FINALIZER_LEFT: {
           actions: "removeFinalizer",
           description: "There are no files to remove, so the finalizer is removed.",

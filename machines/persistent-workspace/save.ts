@@ -1,13 +1,13 @@
 /** The events, guards and status updates that save and restore a workspace. See `api/workspace-save.ts` for the protocol. */
+
+import { findCondition } from "#api/conditions.ts";
 import type { WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
-import { pendingSave } from "#api/workspace-save.ts";
 import { timestamp } from "#util/time.ts";
 import { withCondition } from "../lib/conditions.ts";
 import { clip } from "../lib/text.ts";
-import { write } from "../lib/write.ts";
 import type { WorkspaceFields } from "./status.ts";
 
-interface SaveNeed {
+export interface SaveNeed {
   readonly reason: WorkspaceSave["reason"];
   /** An ID that no earlier save has had. */
   readonly request: string;
@@ -19,7 +19,11 @@ interface SaveNeed {
   readonly now: number;
 }
 
-interface Failure {
+export interface JobUse {
+  readonly isOfRunningJob: boolean;
+}
+
+export interface Failure {
   readonly message: string;
   readonly now: number;
 }
@@ -30,10 +34,14 @@ export type SaveEvent =
   /** A save is needed, but the Pod or its Runtime does not support it. */
   | ({ type: "SAVE_UNSUPPORTED"; reason: WorkspaceSave["reason"] } & Failure)
   /** The reason for the recorded save no longer applies. */
-  | { type: "SAVE_UNNEEDED"; isOfRunningJob: boolean }
+  | ({ type: "SAVE_UNNEEDED" } & JobUse)
   | { type: "SAVED"; archive: string; now: number }
   /** The agent has reported an error, or the Pod has ended without a report. */
   | ({ type: "SAVE_FAILED" } & Failure)
+  /** The agent has reported an error, and is still trying to save or restore the files. */
+  | ({ type: "TRANSFER_DELAYED" } & Failure)
+  /** The files of `spec.restoreFrom` have not been restored yet. */
+  | { type: "RESTORE_NEEDED"; now: number }
   | { type: "RESTORED"; now: number }
   | ({ type: "RESTORE_FAILED" } & Failure);
 
@@ -41,21 +49,24 @@ type GuardArgs = { readonly context: { readonly status: WorkspaceFields } };
 
 export const saveGuards = {
   /**
-   * No save has been requested. A rollout waits for jobs and Runs instead of interrupting them. A failed save is retried after a
+   * A rollout waits for jobs and Runs instead of interrupting them. A failed save is retried after a
    * delay, or at once if the Pod is being deleted.
    */
-  saveIsDue: ({ context }: GuardArgs, { reason, isOfJob, activeRuns, isBackingOff }: SaveNeed) =>
-    context.status.save?.request === undefined &&
-    (reason !== "Rollout" || (!isOfJob && activeRuns === 0)) &&
-    (reason === "PodDeletion" || !isBackingOff),
-  /** A save has been requested, and has no result yet. */
-  saveIsPending: ({ context }: GuardArgs) => pendingSave(context.status) !== undefined,
-  /** No save has been requested, and the status does not report this problem yet. */
-  saveProblemChanged: ({ context: { status } }: GuardArgs, { message }: Failure) =>
-    status.save?.request === undefined && status.save?.error !== message,
-  /** A save is recorded, and no job may be about to continue from its archive. */
-  canDiscardSave: ({ context: { status } }: GuardArgs, { isOfRunningJob }: { isOfRunningJob: boolean }) =>
-    status.save !== undefined && !(isOfRunningJob && status.save.archive !== undefined),
+  saveIsDue: (_: unknown, { reason, isOfJob, activeRuns, isBackingOff }: SaveNeed) =>
+    (reason !== "Rollout" || (!isOfJob && activeRuns === 0)) && (reason === "PodDeletion" || !isBackingOff),
+  /** The status does not report this problem yet. */
+  saveProblemChanged: ({ context }: GuardArgs, { message }: Failure) =>
+    context.status.save?.error !== clip(message, maxErrorLength),
+  /** The Saved condition does not report this error yet. */
+  saveErrorChanged: ({ context }: GuardArgs, failure: Failure) =>
+    findCondition(context.status.conditions, "Saved")?.message !== retryMessage(failure),
+  /** The Restored condition does not report this error yet. */
+  restoreErrorChanged: ({ context }: GuardArgs, failure: Failure) =>
+    findCondition(context.status.conditions, "Restored")?.message !== retryMessage(failure),
+  /** The status reports the error of a save. */
+  lastSaveFailed: ({ context }: GuardArgs) => context.status.save !== undefined,
+  /** The workspace does not belong to a running job, which may be about to continue from the archive. */
+  noJobIsMoving: (_: unknown, { isOfRunningJob }: JobUse) => !isOfRunningJob,
 };
 
 /** Holds new Runs. The previous error remains, because it probably still applies. */
@@ -65,7 +76,10 @@ export function requestSave(fields: WorkspaceFields, { reason, request, image, n
   return withCondition({ ...fields, save }, { type: "Saved", status: "False", reason: "Saving", message }, now);
 }
 
-function finishSave(fields: WorkspaceFields, { archive, now }: { archive: string; now: number }): WorkspaceFields {
+export function finishSave(
+  fields: WorkspaceFields,
+  { archive, now }: { archive: string; now: number },
+): WorkspaceFields {
   if (fields.save === undefined) return fields;
   const { error: _error, failures: _failures, ...request } = fields.save;
   const save = { ...request, archive, time: timestamp(now) };
@@ -75,6 +89,15 @@ function finishSave(fields: WorkspaceFields, { archive, now }: { archive: string
 
 /** A job copies the error to its status, where space is limited. */
 const maxErrorLength = 256;
+
+const retryMessage = ({ message }: Failure): string => `retrying after an error: ${clip(message, maxErrorLength)}`;
+
+export function delaySave(fields: WorkspaceFields, failure: Failure): WorkspaceFields {
+  if (fields.save === undefined) return fields;
+  const save = { ...fields.save, error: clip(failure.message, maxErrorLength) };
+  const condition = { type: "Saved", status: "False", reason: "Saving", message: retryMessage(failure) } as const;
+  return withCondition({ ...fields, save }, condition, failure.now);
+}
 
 /** Withdraws the request, so that Runs continue and a late report is ignored. */
 export function failSave(fields: WorkspaceFields, event: Failure & Partial<Pick<SaveNeed, "reason">>): WorkspaceFields {
@@ -88,6 +111,16 @@ export function discardSave({ save: _, conditions = [], ...fields }: WorkspaceFi
   return { ...fields, conditions: conditions.filter(({ type }) => type !== "Saved") };
 }
 
+export function startRestore(fields: WorkspaceFields, { now }: { now: number }): WorkspaceFields {
+  const message = "the files are being copied from the artifact store";
+  return withCondition(fields, { type: "Restored", status: "False", reason: "Restoring", message }, now);
+}
+
+export function delayRestore(fields: WorkspaceFields, failure: Failure): WorkspaceFields {
+  const condition = { type: "Restored", status: "False", reason: "Restoring", message: retryMessage(failure) } as const;
+  return withCondition(fields, condition, failure.now);
+}
+
 export function finishRestore(fields: WorkspaceFields, { now }: { now: number }): WorkspaceFields {
   const condition = {
     type: "Restored",
@@ -97,19 +130,3 @@ export function finishRestore(fields: WorkspaceFields, { now }: { now: number })
   } as const;
   return withCondition({ ...fields, restoreTime: timestamp(now) }, condition, now);
 }
-
-/** A workspace is lost as soon as its Pod is being deleted, but the agent can finish a save until the Pod has ended. */
-export const followsSave = {
-  SAVED: {
-    guard: "saveIsPending",
-    actions: write(finishSave),
-    description: "The agent has stored the files. The workspace no longer keeps its Pod.",
-    meta: { writer: "controller", reason: "Saved", inHistory: true },
-  },
-  SAVE_FAILED: {
-    guard: "saveIsPending",
-    actions: write(failSave),
-    description: "The files were not saved. Runs can use them for as long as the workspace is bound.",
-    meta: { writer: "controller", reason: "SaveFailed", inHistory: true },
-  },
-} as const;

@@ -82,7 +82,11 @@ export function lose(
 ): WorkspaceFields {
   const { reason, now } = why;
   const message = clip(why.message);
-  const unbound = withCondition(fields, { type: "Bound", status: "False", reason, message }, now);
+  const wasRestoring = findCondition(fields.conditions, "Restored")?.status === "False";
+  const ended = wasRestoring
+    ? withCondition(fields, { type: "Restored", status: "False", reason, message }, now)
+    : fields;
+  const unbound = withCondition(ended, { type: "Bound", status: "False", reason, message }, now);
   if (serviceCrash(fields) !== undefined) return { ...unbound, reason, message };
   return { ...withCondition(unbound, { type: "PodReady", status: "False", reason, message }, now), reason, message };
 }

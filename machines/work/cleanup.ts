@@ -21,7 +21,7 @@ type GuardArgs = { readonly context: { readonly status: CleanupTimes } };
 
 /** The facts about a stopping job, or about a stopping step that uses an Action. */
 export interface StoppingParent extends CleanupClock {
-  /** The time since `stopTime`, without suspensions. Absent if the parent stopped for a reason that allows no cleanup. */
+  /** The time since `stopTime`, without pauses. Absent if the parent stopped for a reason that allows no cleanup. */
   readonly cleanupUsedMs?: number;
   readonly steps: readonly StepPhase[];
   readonly hasFiles: boolean;
@@ -49,16 +49,18 @@ export const isCleanupAllowed = ({ stopping = [] }: CleanupFacts): boolean =>
 export const isCleaningUp = (event: CleanupFacts): boolean => isCleanupAllowed(event) && !isPastCleanupDeadline(event);
 
 export type SuspensionEvent =
-  /** Whether the run, or a run that called it, is suspended. */
-  { type: "SUSPENSION_SEEN"; isSuspended: boolean; now: number };
+  /** Whether the run, or a run that called it, is suspended, and whether a step waits for the job's files to move. */
+  { type: "SUSPENSION_SEEN"; isSuspended: boolean; awaitsFiles?: boolean; now: number };
+
+const isBlocked = ({ isSuspended, awaitsFiles = false }: SuspensionEvent): boolean => isSuspended || awaitsFiles;
 
 export const cleanupGuards = {
-  /** The run is suspended, and the time for cleanup is still counting. */
-  suspendedDuringCleanup: ({ context: { status } }: GuardArgs, { isSuspended }: SuspensionEvent) =>
-    isSuspended && status.stopTime !== undefined && status.pauseTime === undefined,
-  /** The run is no longer suspended, and the time for cleanup is paused. */
-  resumedDuringCleanup: ({ context: { status } }: GuardArgs, { isSuspended }: SuspensionEvent) =>
-    !isSuspended && status.pauseTime !== undefined,
+  /** The run is suspended or a step waits for a save or a restore, and the time for cleanup is still counting. */
+  cleanupIsBlocked: ({ context: { status } }: GuardArgs, event: SuspensionEvent) =>
+    isBlocked(event) && status.stopTime !== undefined && status.pauseTime === undefined,
+  /** Neither a suspension nor a move blocks the steps any longer, and the time for cleanup is paused. */
+  cleanupCanContinue: ({ context: { status } }: GuardArgs, event: SuspensionEvent) =>
+    !isBlocked(event) && status.pauseTime !== undefined,
 };
 
 /** Returns the branches of SUSPENSION_SEEN. */
@@ -72,13 +74,13 @@ export function pausesCleanup<Fields extends CleanupTimes>() {
   };
   return [
     {
-      guard: { type: "suspendedDuringCleanup", params: facts<SuspensionEvent> },
+      guard: { type: "cleanupIsBlocked", params: facts<SuspensionEvent> },
       actions: write(pause),
-      description: "No cleanup step can start while the run is suspended, so the time for cleanup is paused.",
+      description: "No cleanup step can start during a suspension or a move, so the time for cleanup is paused.",
       meta: { writer: "controller" },
     },
     {
-      guard: { type: "resumedDuringCleanup", params: facts<SuspensionEvent> },
+      guard: { type: "cleanupCanContinue", params: facts<SuspensionEvent> },
       actions: write(resume),
       description: "Cleanup continues with the time that was left.",
       meta: { writer: "controller" },

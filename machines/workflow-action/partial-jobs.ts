@@ -18,6 +18,8 @@ export interface AttemptUse {
 interface StepFacts {
   /** Absent if the workspace is deleted. */
   readonly workspace?: WorkspaceFacts | undefined;
+  /** The files are in the artifact store, or their terminating Pod is still saving them. */
+  readonly isSaved?: boolean;
   readonly hasServices: boolean;
   readonly isGithubJob: boolean;
   readonly attemptUse: AttemptUse;
@@ -94,7 +96,8 @@ const uncertainCondition: Rule = ({ steps }) =>
   `it was stopped or timed out, which may have changed the condition of step "${steps.conditionalStep}"`;
 
 const lostWork: Rule = ({ steps, call }) => {
-  if (steps) return steps.hasServices ? "its services have stopped" : whyNotReusable(steps.workspace);
+  if (steps?.hasServices) return "its services have stopped";
+  if (steps) return steps.isSaved ? undefined : whyNotReusable(steps.workspace);
   if (!call?.hasResults) return "the results of its child WorkflowRun no longer exist";
   return call.hasMoved ? "its position in the matrix has changed" : undefined;
 };

@@ -86,7 +86,12 @@ function compareFields(before: Fields = {}, after: Fields = {}): FieldChange[] {
 }
 
 function stateChanges(before: readonly StateModel[], after: readonly StateModel[]): Change[] {
-  const fieldsOf = (state?: StateModel) => state && { tags: state.tags.toSorted(), description: [state.description] };
+  const fieldsOf = (state?: StateModel) =>
+    state && {
+      tags: state.tags.toSorted(),
+      substates: (state.substates ?? []).map(({ name }) => name),
+      description: [state.description],
+    };
   return pairUp(before, after, [({ name }) => name]).map((pair) => ({
     kind: "state",
     type: typeOf(pair),
@@ -119,7 +124,10 @@ function pairTransitions(before: readonly Transition[], after: readonly Transiti
   return pairUp(
     before,
     after,
-    traits.map((trait) => (transition) => JSON.stringify([transition.from, transition.event, trait(transition)])),
+    traits.map(
+      (trait) => (transition) =>
+        JSON.stringify([transition.from, transition.substate?.from, transition.event, trait(transition)]),
+    ),
   );
 }
 
@@ -171,9 +179,10 @@ function transitionChanges(pairs: readonly TransitionPair[]): Change[] {
 }
 
 function transitionFields(transition: Transition): Fields {
-  const { guardCall, actionCalls } = transition;
+  const { guardCall, actionCalls, substate } = transition;
   return {
     target: transition.changesState ? [transition.to] : [],
+    substate: substate === undefined ? [] : [`${substate.from} to ${substate.to}`],
     guard: guardCall === undefined ? [] : [guardCall.name],
     "guard parameters": guardCall?.params === undefined ? [] : [guardCall.params.text],
     actions: actionCalls.map(({ name, params }) => (params === undefined ? name : `${name}(${params.text})`)),

@@ -1,6 +1,7 @@
 /** Everything that is known about one statechart of one revision: its machine, its model and the code of its transitions. */
 import type { AnyEventObject, AnyMachineSnapshot, AnyStateMachine, AnyTransitionDefinition } from "xstate";
 import { describe, type StatechartModel, type TransitionModel } from "#machines/lib/describe.ts";
+import { declaredGuard } from "#machines/lib/substates.ts";
 import { type Code, type CodeReader, oneLine, type SourceLocation } from "./code.ts";
 
 /** The key under which a loaded revision records the location of each transition. XState copies it to the definition. */
@@ -56,10 +57,11 @@ export function readStatechart(
     const definition = definitions[index] as AnyTransitionDefinition;
     const source: SourceLocation | undefined = Reflect.get(definition, Symbol.for(sourceKey));
     if (source !== undefined) sources[transition.id] = source;
+    const guard = declaredGuard(definition);
     return {
       ...transition,
       definition,
-      guardCall: definition.guard === undefined ? undefined : readCall(definition.guard, guards, reader),
+      guardCall: guard === undefined ? undefined : readCall(guard, guards, reader),
       actionCalls: definition.actions.map((action) => readCall(action, actions, reader)),
     };
   });
@@ -67,6 +69,9 @@ export function readStatechart(
   const others = [...Object.entries(guards), ...Object.entries(actions)].filter(([key]) => !named.has(key));
   const otherCode = new Map(others.map(([key, value]) => [key, reader.read(value)]));
   otherCode.set("initial context", reader.read(machine.config.context));
+  for (const { key, meta } of Object.values(machine.states)) {
+    if (meta?.substateOf) otherCode.set(`substate of ${key}`, reader.read(meta.substateOf));
+  }
   const [first] = samples.starts;
   otherCode.set("initial snapshot", reader.read({ state: first?.value, context: first?.context }));
   return { ...samples, name, machine, model, transitions, sources, otherCode };

@@ -8,7 +8,7 @@ export interface View {
   readonly collapsed?: readonly string[];
   /** Only show these transitions, and the states that they connect. */
   readonly only?: readonly NestedTransition[];
-  /** Shorten each label to its first event and the number of other transitions. */
+  /** Only name the events of each arrow, without their guards and priorities. */
   readonly brief?: boolean;
 }
 
@@ -49,12 +49,22 @@ export function graphOf(chart: NestedStatechart, { collapsed = [], only, brief =
   const connected = new Set(selected.flatMap(({ from, to }) => [from, to, ...parentsOf(from), ...parentsOf(to)]));
   const states = chart.states
     .filter(({ name }) => visible(name) === name && (only === undefined || connected.has(name)))
-    .map(({ name, kind, parents }): GraphState => {
+    .map(({ name, kind, parents, substate }): GraphState => {
       const internal = brief ? [] : selected.filter(({ from, changesState }) => from === name && !changesState);
       const lines = fullLines(internal, "internal");
       const isCollapsed = collapsed.includes(name);
-      const title: Line = { text: isCollapsed ? `${name} …` : name, style: "name", transitions: [] };
-      return { name, kind: isCollapsed ? "collapsed" : kind, parent: parents.at(-1), lines: [title, ...lines] };
+      const title: Line = {
+        text: isCollapsed ? `${name} …` : (substate?.name ?? name),
+        style: "name",
+        transitions: [],
+      };
+      const caption = (substate?.caption ?? []).map((text): Line => ({ text, style: "caption", transitions: [] }));
+      return {
+        name,
+        kind: isCollapsed ? "collapsed" : kind,
+        parent: parents.at(-1),
+        lines: [title, ...caption, ...lines],
+      };
     });
 
   const moving = selected
@@ -77,7 +87,7 @@ export function graphOf(chart: NestedStatechart, { collapsed = [], only, brief =
       transitions: flatIds(own),
     }));
     const parent = parentsOf(first.to).findLast((each) => sources.every(({ name }) => parentsOf(name).includes(each)));
-    const lines = brief ? briefLines(first, transitions) : fullLines(transitions, "event");
+    const lines = brief ? briefLines(transitions) : fullLines(transitions, "event");
     return [{ sources, to: first.to, parent, isBackward: isBackward(first), lines }];
   });
   return { initial: states.find(({ name }) => name === visible(chart.initial))?.name, states, arrows };
@@ -116,9 +126,9 @@ function fullLines(all: readonly NestedTransition[], style: "event" | "internal"
 const groups = <T>(items: readonly T[], keyOf: (item: T) => string) =>
   [...Map.groupBy(items, keyOf).values()] as [T, ...T[]][];
 
-function briefLines({ event }: NestedTransition, all: readonly NestedTransition[]): Line[] {
-  const transitions = flatIds(all);
-  const others = new Set(all.map((each) => each.event)).size - 1;
-  const first: Line = { text: event, style: "event", transitions };
-  return others === 0 ? [first] : [first, { text: `and ${others} more`, style: "guard", transitions }];
-}
+const briefLines = (all: readonly NestedTransition[]): Line[] =>
+  groups(all, ({ event }) => event).map((group) => ({
+    text: group[0].event,
+    style: "event",
+    transitions: flatIds(group),
+  }));

@@ -45,7 +45,7 @@ export async function layOut(graph: Graph, widened: readonly string[] = []): Pro
   const crowded: string[] = [];
   const states = graph.states.map(({ name, kind, lines }) => {
     const box = boxOf(name);
-    if (kind !== "parent") return { name, kind, ...box, lines: centered(lines, box) };
+    if (!hasChildren(graph.states, name)) return { name, kind, ...box, lines: centered(lines, box) };
     const x = headingPosition(box, sizeOf(lines), [...routes.values()]);
     if (x === undefined && !widened.includes(name)) crowded.push(name);
     const placed = lines.map((line, row) => ({ ...line, x: x ?? box.x + padding, y: box.y + 8 + row * lineHeight }));
@@ -65,9 +65,9 @@ export async function layOut(graph: Graph, widened: readonly string[] = []): Pro
 
 /** Labels are nodes, so that ELK keeps everything else away from them, and so that several states can share one label. */
 function elkGraph({ states, arrows, initial }: Graph, widened: readonly string[]): ElkNode {
-  const stateNode = ({ name, kind, lines }: GraphState): ElkNode => {
+  const stateNode = ({ name, lines }: GraphState): ElkNode => {
     const { width, height } = sizeOf(lines);
-    if (kind !== "parent") return { id: name, width: Math.max(96, width + 2 * padding), height: height + 20 };
+    if (!hasChildren(states, name)) return { id: name, width: Math.max(96, width + 2 * padding), height: height + 20 };
     const left = widened.includes(name) ? width + 2 * padding : padding;
     const sides = `[top=${height + 16},left=${left},bottom=${padding},right=${padding}]`;
     return { id: name, children: childrenOf(name), layoutOptions: { ...spacing, "elk.padding": sides } };
@@ -99,6 +99,9 @@ function elkGraph({ states, arrows, initial }: Graph, widened: readonly string[]
     edges: initial === undefined ? edges : [edge(startId, startId, initial), ...edges],
   };
 }
+
+/** A detail picture can show a phase without its substates. */
+const hasChildren = (states: readonly GraphState[], name: string) => states.some(({ parent }) => parent === name);
 
 const descendants = (node: ElkNode): ElkNode[] =>
   (node.children ?? []).flatMap((child) => [child, ...descendants(child)]);

@@ -19,8 +19,9 @@ const chartOf = (initial: string, chart: Parameters<typeof flatten>[0]) =>
 function wideChart(): NestedStatechart {
   const names = ["A", "B", "C", "D", "E"];
   const states = names.map((name, index) => {
-    const events = (target: string) => [`${name}_${target}`, `${name}_${target}_${"LONG".repeat(12)}`];
-    const on = names.slice(index + 1).flatMap((target) => events(target).map((event) => [event, to(target)]));
+    const on = names
+      .slice(index + 1)
+      .map((target) => [`${name}_${target}`, { ...to(target), guard: "long".repeat(12) }]);
     return [name, { description: "A state.", on: Object.fromEntries(on) }];
   });
   return chartOf("A", { states: Object.fromEntries(states) });
@@ -142,6 +143,12 @@ test("a statechart that is too wide is split into an overview and details", asyn
   expect(overview?.title).toBe("Overview of the test statechart");
   expect(overview?.diagram.states).toHaveLength(5);
   expect(details.length).toBeGreaterThan(1);
+});
+
+test("an overview names every event of an arrow", () => {
+  const source = { description: "A state.", on: { CANCEL: to("B"), TIME_OUT: to("B") } };
+  const { arrows } = graphOf(chartOf("A", { states: { A: source, B: { description: "A state." } } }), { brief: true });
+  expect(arrows).toMatchObject([{ lines: [{ text: "CANCEL" }, { text: "TIME_OUT" }] }]);
 });
 
 test("states without a common parent share one label for the same transition", async () => {

@@ -48,9 +48,11 @@ export async function picturesOf(chart: NestedStatechart, whole: Diagram): Promi
     (await fitting({ brief: true })) ?? (await fitting({ brief: true, collapsed })) ?? tooWide("the overview");
   const pictures = [{ name, title: `Overview of the ${name} statechart`, diagram: overview }];
 
-  // The transitions of one state form one decision, so they stay in one picture if they fit.
+  // The transitions of one state and its substates form one decision, so they stay in one picture if they fit.
   const remaining: NestedTransition[][] = [];
-  for (const only of Map.groupBy(chart.transitions, ({ from }) => from).values()) {
+  const sourceOf = ({ from, substate }: NestedTransition) =>
+    substate ? chart.states.find((state) => state.name === from)?.parents.at(-1) : from;
+  for (const only of Map.groupBy(chart.transitions, sourceOf).values()) {
     remaining.push(...((await fitting({ only })) ? [only] : Map.groupBy(only, ({ to }) => to).values()));
   }
   while (remaining.length > 0) {
@@ -62,7 +64,7 @@ export async function picturesOf(chart: NestedStatechart, whole: Diagram): Promi
       diagram = larger;
       only.push(...remaining.splice(0, 1).flat());
     }
-    const sources = [...new Set(only.map(({ from }) => from))].join(", ");
+    const sources = [...new Set(only.map(sourceOf))].join(", ");
     const title = `Detail ${pictures.length}, with transitions from ${sources}`;
     pictures.push({ name: `${name}.${pictures.length}`, title, diagram });
   }

@@ -3,6 +3,7 @@ import { type AnyStateMachine, createMachine, initialTransition, type StateValue
 import { lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { nest } from "#machines/lib/hierarchy.ts";
+import { qualifiedName } from "#machines/lib/substates.ts";
 import { statelyDefinition } from "./stately.ts";
 
 const leafOf = (value: StateValue | undefined): string | undefined =>
@@ -15,12 +16,14 @@ test.each(lifecycles)("XState loads the export of $name, which has the same tran
   const exported: AnyStateMachine = createMachine(JSON.parse(json));
   expect(leafOf(initialTransition(exported)[0].value)).toBe(flat.initial);
 
-  for (const { id, from, event, guard: trueGuard, to, effects } of flat.transitions) {
+  for (const { id, from, event, guard: trueGuard, to, effects, substate } of flat.transitions) {
+    const source = qualifiedName(from, substate?.from);
     const guards = Object.fromEntries(flat.transitions.map(({ guard }) => [guard, () => guard === trueGuard]));
-    const parents = nested.states.find((state) => state.name === from)?.parents.filter((each) => each !== name) ?? [];
-    const value = parents.reduceRight<StateValue>((inner, parent) => ({ [parent]: inner }), from);
+    const parents = nested.states.find((state) => state.name === source)?.parents.filter((each) => each !== name) ?? [];
+    const value = parents.reduceRight<StateValue>((inner, parent) => ({ [parent]: inner }), source);
     const provided = exported.provide({ guards });
     const [next, actions] = transition(provided, provided.resolveState({ value, context: {} }), { type: event });
-    expect([leafOf(next.value), actions.map(({ type }) => type)], id).toEqual([to, effects]);
+    const reached = substate ? leafOf(next.value) : leafOf(next.value)?.split("/")[0];
+    expect([reached, actions.map(({ type }) => type)], id).toEqual([qualifiedName(to, substate?.to), effects]);
   }
 });

@@ -42,7 +42,7 @@ export function statelyDefinition(
   };
   const exportState = ({ name, description, kind }: Omit<NestedState, "parents">): StatelyState => {
     const children = chart.states.filter((state) => !isRoot(state) && (state.parents.at(-1) ?? chart.name) === name);
-    // XState requires an initial child. Transitions always target atomic states, so the choice only matters at the start.
+    // XState requires an initial child. JSON cannot derive a substate from the status, so a phase begins in its first one.
     const initial = children.find((child) => initialPath.includes(child.name)) ?? children[0];
     const own = chart.transitions.filter(({ from }) => from === name);
     const events = [...Map.groupBy(own, ({ event }) => event)];

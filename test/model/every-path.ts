@@ -1,6 +1,7 @@
 import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
 import { getAdjacencyMap } from "xstate/graph";
-import type { TransitionModel } from "#machines/lib/describe.ts";
+import { leavesSource, type TransitionModel } from "#machines/lib/describe.ts";
+import { currentState } from "#machines/lib/substates.ts";
 import { stableJson } from "#util/json.ts";
 import { drawnTransition, type Replay } from "./replay.ts";
 import type { Walk } from "./samples/samples.ts";
@@ -19,17 +20,19 @@ interface Edge {
   readonly input: Input;
   readonly transition: TransitionModel;
   readonly to: string;
+  /** The phase and the substate of `to`. */
+  readonly state: string;
 }
 
-/** Names the path that continues `path` with a transition. A transition within a phase does not change the name. */
+/** Names the path that continues `path` with a transition. A transition within a state does not change the name. */
 function extendPath(path: string, transition: TransitionModel | undefined): string {
-  return transition?.changesState ? `${path}${transition.id}; ` : path;
+  return transition && leavesSource(transition) ? `${path}${transition.id}; ` : path;
 }
 
 /**
  * Returns every reachable path by name, with the shortest route along it. A path is a sequence of transitions that change the
- * phase. It ends anywhere, but at the latest when it returns to an earlier phase. The route also has the events within a phase
- * that produce the context that the guards need.
+ * phase or the substate. It ends anywhere, but at the latest when it returns to an earlier state. The route also has
+ * the events within a state that produce the context that the guards need.
  */
 export function everyPath(
   machine: AnyStateMachine,
@@ -44,17 +47,17 @@ export function everyPath(
   const open = starts.map((start) => ({
     key: keyOf(start),
     path: "",
-    phases: [start.value],
+    states: [currentState(start)],
     route: { start } as Route,
   }));
   for (const from of open) {
-    for (const { input, transition, to } of graph.get(from.key) ?? []) {
+    for (const { input, transition, to, state } of graph.get(from.key) ?? []) {
       const path = extendPath(from.path, transition);
       const route = { before: from.route, input };
-      if (transition.changesState && !paths.has(path)) paths.set(path, route);
-      if ((transition.changesState && from.phases.includes(transition.to)) || visited.has(path + to)) continue;
+      if (leavesSource(transition) && !paths.has(path)) paths.set(path, route);
+      if ((leavesSource(transition) && from.states.includes(state)) || visited.has(path + to)) continue;
       visited.add(path + to);
-      open.push({ key: to, path, phases: [...from.phases, transition.to], route });
+      open.push({ key: to, path, states: [...from.states, state], route });
     }
   }
   return paths;
@@ -67,7 +70,7 @@ function graphOf(
   inputs: readonly Input[],
 ): Map<string, Edge[]> {
   const graph = new Map<string, Edge[]>();
-  const origins = new WeakMap<Event, Omit<Edge, "to">>();
+  const origins = new WeakMap<Event, Omit<Edge, "to" | "state">>();
   const acceptedEvents = (snapshot: AnyMachineSnapshot): Event[] =>
     inputs.flatMap((input) => {
       const event = input(snapshot);
@@ -85,7 +88,7 @@ function graphOf(
       const edges = Object.values<{ event: Event; state: AnyMachineSnapshot }>(transitions).flatMap(
         ({ event, state }) => {
           const origin = origins.get(event);
-          return origin === undefined ? [] : [{ ...origin, to: keyOf(state) }];
+          return origin === undefined ? [] : [{ ...origin, to: keyOf(state), state: currentState(state) }];
         },
       );
       graph.set(key, edges);

@@ -44,7 +44,7 @@ class Subject {
     const before = chart.persistence.restore(object.status);
     const { snapshot, taken } = step<AnyStateMachine>(chart.machine, before, { ...event, now });
     const status = chart.persistence.toStatus(snapshot);
-    if (snapshot.value !== before.value || (snapshot !== before && /^(SAVE|RESTORE)/.test(event.type))) {
+    if (snapshot.value !== before.value || (snapshot !== before && /^(SAVE|RESTORED)/.test(event.type))) {
       const { reason: stored } = status as { readonly reason?: string };
       const hasFailed = kind !== "WorkflowAction" && ["Failed", "Timeout"].includes(snapshot.value);
       const reason = hasFailed ? stored : stored === "BackingOff" ? event.reason : undefined;

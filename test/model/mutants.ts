@@ -1,5 +1,6 @@
 import { type AnyMachineSnapshot, type AnyStateMachine, createMachine } from "xstate";
 import { step } from "#machines/lib/settle.ts";
+import { declaredGuard, inSubstate, type SubstateTransitionMeta } from "#machines/lib/substates.ts";
 import type { modelled } from "./models.ts";
 import { type Carrier, Replay } from "./replay.ts";
 import { coveringPaths, type Paths } from "./walk.ts";
@@ -20,6 +21,7 @@ export interface Mutant {
 interface Branch {
   readonly target?: string;
   readonly guard?: unknown;
+  readonly meta: SubstateTransitionMeta;
 }
 
 interface TransitionRef {
@@ -58,21 +60,28 @@ export function negated({ machine }: Modelled): Mutant[] {
   type Guard = (args: unknown, params: unknown) => boolean;
   const known = machine.implementations.guards as Readonly<Record<string, Guard>>;
   return guardedSitesOf(machine).map((site) => {
-    const { guard } = site.branch;
+    const guard = declaredGuard(site.branch);
     const named = typeof guard === "string" ? { type: guard } : (guard as { readonly type: string });
     const name = `not ${named.type}`;
     const opposite: Guard = (args, params) => !known[named.type]?.(args, params);
-    const by = { ...site.branch, guard: { ...named, type: name } };
+    const by = withGuard(machine, site, { ...named, type: name });
     return mutant(machine, site, "has its guard negated", [by], { [name]: opposite });
   });
 }
 
 /** Returns one mutant for each guard that is made always true. */
 export function unguarded({ machine }: Modelled): Mutant[] {
-  return guardedSitesOf(machine).map((site) => {
-    const { guard: _, ...branch } = site.branch;
-    return mutant(machine, site, "has no guard", [branch]);
-  });
+  return guardedSitesOf(machine).map((site) =>
+    mutant(machine, site, "has no guard", [withGuard(machine, site, undefined)]),
+  );
+}
+
+/** Replaces the guard of a branch, which stays in its substate. */
+function withGuard(machine: AnyStateMachine, { state, branch }: TransitionRef, guard: unknown): Branch {
+  const { substate } = branch.meta;
+  if (substate === undefined) return { ...branch, guard };
+  const meta = { ...branch.meta, substate: { ...substate, guard } };
+  return { ...branch, meta, guard: inSubstate(machine.states[state]?.meta.substateOf, substate.from, guard) };
 }
 
 function sitesOf(machine: AnyStateMachine): TransitionRef[] {
@@ -84,7 +93,7 @@ function sitesOf(machine: AnyStateMachine): TransitionRef[] {
 }
 
 const guardedSitesOf = (machine: AnyStateMachine) =>
-  sitesOf(machine).filter(({ branch }) => branch.guard !== undefined);
+  sitesOf(machine).filter(({ branch }) => declaredGuard(branch) !== undefined);
 
 /** Returns the statechart with the branches at one location replaced. */
 function mutant(

@@ -2,6 +2,7 @@ import { Ajv, type ValidateFunction } from "ajv";
 import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
 import { describe, type StatechartModel, type TransitionModel } from "#machines/lib/describe.ts";
 import { step } from "#machines/lib/settle.ts";
+import { currentSubstate } from "#machines/lib/substates.ts";
 import type { modelled } from "./models.ts";
 import { mustTake, type Status, wrongEnd } from "./oracles/oracle.ts";
 import type { Paths } from "./walk.ts";
@@ -11,9 +12,17 @@ type Modelled = (typeof modelled)[number];
 /** How the snapshot gets from one event to the next. */
 export type Carrier = "memory" | "status";
 
-function refusableOf({ transitions }: StatechartModel): Set<string> {
-  const open = new Set(transitions.filter(({ guard }) => guard === undefined).map(siteOf));
-  return new Set(transitions.map(siteOf).filter((site) => !open.has(site)));
+function refusableOf({ states, transitions }: StatechartModel): Set<string> {
+  const unguarded = Map.groupBy(
+    transitions.filter(({ guard }) => guard === undefined),
+    siteOf,
+  );
+  // An event is always taken if each substate has an unguarded branch for it.
+  const isOpen = (transition: TransitionModel) => {
+    const substates = transition.substate && states.find(({ name }) => name === transition.from)?.substates;
+    return (unguarded.get(siteOf(transition))?.length ?? 0) >= (substates?.length ?? 1);
+  };
+  return new Set(transitions.filter((transition) => !isOpen(transition)).map(siteOf));
 }
 
 const siteOf = ({ from, event }: TransitionModel) => `${from} ${event}`;
@@ -35,6 +44,20 @@ export function drawnTransition(
   const drawn = chart.transitions.filter((each) => each.from === state && each.event === event.type)[index];
   if (drawn === undefined) throw new Error(`${state} ${event.type} is taken and not drawn`);
   return drawn;
+}
+
+/** A substate is derived from the status, so a wrong status update can contradict the diagram. */
+function wrongSubstate(
+  drawn: TransitionModel | undefined,
+  before: AnyMachineSnapshot,
+  after: AnyMachineSnapshot,
+): string[] {
+  if (drawn === undefined || drawn.changesState) return [];
+  const from = currentSubstate(before);
+  const to = currentSubstate(after);
+  const expected = drawn.substate ?? { from, to: from };
+  if (from === expected.from && to === expected.to) return [];
+  return [`drawn from ${expected.from} to ${expected.to}, went from ${from} to ${to}`];
 }
 
 /** Replays the paths of one statechart, and checks every step against its oracle. */
@@ -100,7 +123,10 @@ export class Replay {
     this.states.add(String(snapshot.value)).add(String(next.value));
     const types = effects.map((effect) => (effect as { type: string }).type);
     this.lastEffects = types;
-    const wrong = [...this.#againstChart(drawn, before, after, types, changed)];
+    const wrong = [
+      ...this.#againstChart(drawn, before, after, types, changed),
+      ...wrongSubstate(drawn, snapshot, next),
+    ];
     const expected = mustTake(this.#of.oracle, before, event);
     if (expected !== (drawn !== undefined)) {
       wrong.push(`${event.type} in ${before.phase} ${expected ? "must do something" : "must be ignored"}`);

@@ -208,6 +208,104 @@ test.each(["missing", "empty"])("no step starts if the archive is %s", async (da
   expect(calm.started).toEqual(["write"]);
 });
 
+/** Leaves a job at its gate, with its files in the store. */
+async function savedAtGate(steps: NonNullable<JobSpec["steps"]>) {
+  const calm = await cluster();
+  await calm.start(steps);
+  await calm.deletePods();
+  await calm.until(() => calm.job()?.savedFiles && calm.workspace() === undefined);
+  return calm;
+}
+
+test.each(["the store", "a Pod"])("a stopped job cleans up after it has waited six minutes for %s", async (cause) => {
+  using calm = await savedAtGate([write, gate, read]);
+  if (cause === "a Pod") await calm.change({ replicas: 0 });
+  else calm.node.breakStore(6 * minute);
+  await calm.elapse(1000);
+  await calm.act("Stop");
+  await calm.elapse(5.5 * minute);
+  expect(calm.started).toEqual(["write"]);
+  await calm.change({ replicas: 1 });
+  await calm.expectToContinue("Cancelled");
+});
+
+test("the time for cleanup continues after a restore", async () => {
+  using calm = await savedAtGate([write, gate, { ...read, run: `sim lasts ${20 * minute}` }]);
+  calm.node.breakStore(2 * minute);
+  await calm.act("Stop");
+  await calm.until(() => calm.started.includes("read"), 1000);
+  await calm.elapse(4.5 * minute);
+  expect(calm.job()?.phase).toBe("Stopping");
+  await calm.elapse(minute);
+  expect(calm.job()?.phase).toBe("Cancelled");
+});
+
+test("a stopped job ends if it never gets a Pod for its saved files", async () => {
+  using calm = await savedAtGate([write, gate, read]);
+  await calm.change({ replicas: 0 });
+  await calm.elapse(1000);
+  await calm.act("Stop");
+  await calm.elapse(66 * minute);
+  expect([calm.job()?.phase, calm.started]).toEqual(["Cancelled", ["write"]]);
+});
+
+const lastStep = { name: "read", run: read.run };
+
+async function retryFromFailedStep(calm: Awaited<ReturnType<typeof cluster>>): Promise<void> {
+  await calm.sweep();
+  await calm.act("Retry", { retry: { fromFailedStep: true } });
+  await calm.until(() => calm.job()?.attempt === 2);
+}
+
+const continued = { phase: "Succeeded", attempt: 2, steps: [{}, {}, { outputs: { color: "green" } }] };
+
+test("a job that ends while its files are in the store continues from its failed step", async () => {
+  using calm = await savedAtGate([write, gate, lastStep]);
+  await calm.act("Stop");
+  await calm.ended();
+  await calm.elapse(minute);
+  await retryFromFailedStep(calm);
+  await calm.until(() => calm.job()?.phase === "Suspended");
+  await calm.act("Resume");
+  expect([await calm.ended(), calm.started]).toMatchObject([continued, ["write", "read"]]);
+  await calm.sweep();
+  expect(await calm.store.list()).toEqual([]);
+});
+
+test("a job whose restore has failed continues from its failed step when the archive is back", async () => {
+  using calm = await savedAtGate([write, gate, lastStep]);
+  await calm.world.user.of(persistentVolumeClaims).create({
+    metadata: { name: "other", namespace },
+    spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
+  });
+  await calm.change({ artifactStore: storeIn("other") });
+  await calm.elapse(5000);
+  await calm.act("Resume");
+  expect(await calm.ended()).toMatchObject({ message: expect.stringContaining("could not be restored") });
+  await calm.change({ artifactStore: storeIn("artifacts") });
+  await calm.elapse(5000);
+  await retryFromFailedStep(calm);
+  expect([await calm.ended(), calm.started]).toMatchObject([continued, ["write", "read"]]);
+});
+
+test.each([
+  ["during", 10_000],
+  ["after", 0],
+])("a job that fails on a terminating Pod can be continued %s its save", async (_, outageMs) => {
+  using calm = await cluster();
+  const verify = { name: "verify", run: "sim lasts 2000\nsim exits ${{ run.attempt == 1 && 1 || 0 }}" };
+  await calm.start([write, verify, lastStep]);
+  await calm.until(() => calm.started.includes("verify"));
+  calm.node.breakStore(outageMs);
+  await calm.deletePods();
+  await calm.ended();
+  await calm.elapse(2000);
+  expect(pendingSave(calm.workspace()?.status) !== undefined).toBe(outageMs > 0);
+  await calm.act("Retry", { retry: { fromFailedStep: true } });
+  await calm.until(() => calm.job()?.attempt === 2);
+  expect([await calm.ended(), calm.started]).toMatchObject([continued, ["write", "verify", "verify", "read"]]);
+});
+
 test("a rollout saves a user's workspace, which is lost and can be restored as a new workspace", async () => {
   using calm = await cluster();
   const { world } = calm;

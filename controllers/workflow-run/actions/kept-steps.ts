@@ -1,12 +1,14 @@
 /** Finds the steps that a Retry from the failed step would keep. */
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
+import { savedArchive } from "#api/workspace-save.ts";
 import type { KeptSteps } from "#machines/job/status.ts";
 import { newStep } from "#machines/step/machine.ts";
 import { isBad } from "#machines/work/derive.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import { keptFiles, workspaceFacts } from "#workflows/child-workspace.ts";
 import { type JobPlan, type StepPlan, stepsOf } from "#workflows/plan.ts";
-import { workspaceNameOf } from "../job/workspace.ts";
+import { survivesPod, workspaceNameOf } from "../job/workspace.ts";
 import type { AttemptContext } from "./attempt.ts";
 import { attemptUseOf } from "./attempt-use.ts";
 import { unsuccessfulJobs } from "./unsuccessful-jobs.ts";
@@ -26,10 +28,13 @@ export function* startedJobs(context: AttemptContext): Generator<StartedJob> {
     if (!status.steps?.some(hasRun)) continue;
     const plans = stepsOf(job);
     const { finished, ...split } = splitAtFailedStep(plans, status);
-    const workspace = workspaceFacts(workspaces.get(workspaceNameOf(run, facts.id, status)));
+    const workspace = workspaces.get(workspaceNameOf(run, facts.id, status));
+    const savedFiles = savedFilesOf(status, workspace);
+    const isSaved = savedFiles !== undefined || (workspace?.status?.phase === "Lost" && survivesPod(workspace));
     const steps = {
       ...split,
-      workspace,
+      workspace: workspaceFacts(workspace),
+      ...(isSaved && { isSaved }),
       hasServices: hasServices(job),
       isGithubJob: job.github !== undefined,
       attemptUse: attemptUseOf(plan, job, finished),
@@ -40,9 +45,17 @@ export function* startedJobs(context: AttemptContext): Generator<StartedJob> {
       kept: {
         filesOf: keptFiles(status) ?? { attempt: status.attempt ?? 1, collision: status.collision ?? 0 },
         steps: plans.map(({ name, index }) => finished[index] ?? newStep(name)),
+        ...(savedFiles !== undefined && { savedFiles }),
       },
     };
   }
+}
+
+/** Returns the archive from which a finished job would continue. A workspace on a Pod can still discard its save. */
+function savedFilesOf({ savedFiles }: JobStatus, workspace: PersistentWorkspace | undefined): string | undefined {
+  if (workspace === undefined) return savedFiles;
+  const archive = savedArchive(workspace);
+  return workspace.status?.phase === "Lost" || archive === savedFiles ? archive : undefined;
 }
 
 const hasServices = (job: JobPlan): boolean =>

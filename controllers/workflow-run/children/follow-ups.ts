@@ -7,7 +7,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import type { EvictionThreshold } from "#api/workspace-eviction.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { keptFiles } from "#workflows/child-workspace.ts";
-import { archiveToMove, workspaceNameOf } from "../job/workspace.ts";
+import { archiveToMove, isSuperseded, workspaceNameOf } from "../job/workspace.ts";
 import { allOwned, type ObservedState } from "../run/context.ts";
 
 /** The actions that a stored status implies for objects that no longer belong to a step or job. */
@@ -94,6 +94,7 @@ const isReclaimed = (each: JobWorkspace): boolean =>
   isReused(each) && (each.hasFinished || each.workspace.spec.ttlSecondsAfterUnused !== undefined);
 
 function isSaved({ workspace, job }: JobWorkspace): boolean {
+  if (job !== undefined && isSuperseded(workspace, job)) return workspace.metadata.deletionTimestamp === undefined;
   const archive = archiveToMove(workspace);
   return lacksTtl(workspace) && Boolean(archive) && archive === job?.savedFiles;
 }
@@ -103,7 +104,8 @@ const isResumed = (each: JobWorkspace): boolean =>
 
 /** Whether an unfinished job uses the workspace again, after a Retry from its failed step. */
 function isReused({ workspace, run, jobId, job }: JobWorkspace): boolean {
-  if (job === undefined || hasEnded(job.phase) || keptFiles(job) === undefined) return false;
+  if (job === undefined || hasEnded(job.phase) || keptFiles(job) === undefined || isSuperseded(workspace, job))
+    return false;
   return workspace.metadata.name === workspaceNameOf(run, jobId, job);
 }
 

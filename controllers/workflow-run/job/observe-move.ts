@@ -1,4 +1,5 @@
 import { isDedicated } from "#api/workspace-pod.ts";
+import { holdsRuns } from "#api/workspace-save.ts";
 import type { jobMachine } from "#machines/job/machine.ts";
 import { releaseAfterMs } from "#machines/job/move.ts";
 import type { Observers } from "#machines/lib/observe.ts";
@@ -7,7 +8,7 @@ import { ifOwned } from "../run/context.ts";
 import { bytesOf, moveBytes } from "../status/budget.ts";
 import { currentRunName } from "./backlog.ts";
 import { budgetOf, type JobContext } from "./context.ts";
-import { archiveToMove, whyFilesLost, workspaceOf } from "./workspace.ts";
+import { archiveToMove, isMoving, isSuperseded, whyFilesLost, workspaceOf } from "./workspace.ts";
 
 /** The observers for moving a job to another Pod. */
 export const moveObservers: Observers<typeof jobMachine, JobContext> = {
@@ -27,8 +28,8 @@ export const moveObservers: Observers<typeof jobMachine, JobContext> = {
   },
   RESTORE_STARTED(context, job) {
     const workspace = job.savedFiles === undefined ? undefined : ifOwned(workspaceOf(context, job));
-    if (!workspace || workspace.spec.restoreFrom?.archive !== job.savedFiles || archiveToMove(workspace))
-      return undefined;
+    if (!workspace || workspace.spec.restoreFrom?.archive !== job.savedFiles) return undefined;
+    if (archiveToMove(workspace) || isSuperseded(workspace, job)) return undefined;
     return {
       image: context.runtimeOf(workspace.spec.runtime)?.spec.template.spec.containers[0]?.image,
       now: context.now,
@@ -48,3 +49,19 @@ export const moveObservers: Observers<typeof jobMachine, JobContext> = {
     return { waitedMs: context.now - since };
   },
 };
+
+/** A stopped job must end even if its Runtime never gets another Pod. An agent tries a restore for the same time. */
+const maxFileWaitMs = 3_600_000;
+
+/** Whether the current step is waiting for a save, for a new Pod, or for a restore. */
+export function awaitsFiles(context: JobContext): boolean {
+  const workspace = ifOwned(workspaceOf(context));
+  if (!isMoving(context) && !(workspace && holdsRuns(workspace))) return false;
+  const name = currentRunName(context.jobStatus);
+  if (name === undefined) return false;
+  const run = ifOwned(context.runs.get(name));
+  if (!["Pending", "Scheduled"].includes(run?.status?.phase ?? "Pending")) return false;
+  // The step gets its Run only after the saved workspace has been deleted.
+  const since = parseTime(run ? run.metadata.creationTimestamp : workspace?.metadata.deletionTimestamp);
+  return since !== undefined && !context.hasPassed(since + maxFileWaitMs);
+}

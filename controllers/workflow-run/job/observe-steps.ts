@@ -12,7 +12,7 @@ import { stepsOf } from "#workflows/plan.ts";
 import { stepCount } from "#workflows/run-size.ts";
 import { observeRefusal, observeTaken, type Requested } from "../children/observe.ts";
 import { stepBytes } from "../status/budget.ts";
-import { observeStopping } from "../step/cleanup.ts";
+import { observeStopping, observeSuspension } from "../step/cleanup.ts";
 import { observeEnded, observeFinished, partialResult, type Sequence } from "../step/observe-end.ts";
 import { neverClaimed } from "../step/observe-script.ts";
 import { stepRunners } from "../step/runners.ts";
@@ -64,7 +64,7 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
     const ended = observeEnded(context, sequenceOf(context), observeStopping(context));
     return ended && { ...ended, ...retryFacts(context) };
   },
-  SUSPENSION_SEEN: ({ isSuspended, now }) => ({ isSuspended, now }),
+  SUSPENSION_SEEN: observeSuspension,
   TIME_OUT(context, job) {
     const { now, hasPassed } = context;
     if (!hasPassed(deadlineOf(job, jobTimeoutMs(context)))) return undefined;

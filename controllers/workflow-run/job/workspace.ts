@@ -2,6 +2,7 @@
 
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { pendingSave, savedArchive } from "#api/workspace-save.ts";
 import type { JobFields } from "#machines/job/status.ts";
@@ -86,8 +87,14 @@ const notRestored = "the job's files could not be restored";
 export const archiveToMove = (workspace: PersistentWorkspace): string | undefined =>
   workspace.status?.reason === "RestoreFailed" ? undefined : savedArchive(workspace);
 
+/** Whether a Retry has taken the archive of this workspace, which must make way for a new workspace with its name. */
+export function isSuperseded(workspace: PersistentWorkspace, { savedFiles, attempt = 1 }: JobFields): boolean {
+  if (savedFiles === undefined || savedArchive(workspace) !== savedFiles) return false;
+  return Number(workspace.metadata.labels?.[labels.attempt] ?? 1) < attempt;
+}
+
 /** Whether the workspace is saved, or its terminating Pod may still save it. */
-function survivesPod(workspace: PersistentWorkspace | undefined): boolean {
+export function survivesPod(workspace: PersistentWorkspace | undefined): boolean {
   if (workspace === undefined) return false;
   return (
     archiveToMove(workspace) !== undefined ||
@@ -102,6 +109,7 @@ export const isMoving = (context: JobContext): boolean =>
 /** Like {@link whyUnavailable}, but files that can be restored are not lost. */
 export function whyFilesLost(context: JobContext, job: JobFields = context.jobStatus): string | undefined {
   const found = workspaceOf(context, job);
+  if (found.kind === "owned" && isSuperseded(found.object, job)) return undefined;
   if (job.savedFiles === undefined || found.kind === "owned")
     return survivesPod(ifOwned(found)) ? undefined : whyUnavailable(found);
   if (found.kind === "foreign") return `${notRestored}: a workspace with a different owner has taken their name`;

@@ -2,13 +2,14 @@ import { gracePeriodOf } from "#api/grace-period.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { isCancelReason } from "#machines/job/status.ts";
 import { runsAsCleanup, type StepCancelFacts } from "#machines/step/cancel.ts";
-import type { StoppingParent } from "#machines/work/cleanup.ts";
+import type { StoppingParent, SuspensionEvent } from "#machines/work/cleanup.ts";
 import { parseTime } from "#util/time.ts";
 import { innerStepsOf, stepCleanupMs } from "#workflows/cleanup-time.ts";
 import type { Progress } from "#workflows/expressions/functions.ts";
 import { type StepPlan, stepsOf } from "#workflows/plan.ts";
 import { evaluateIf } from "../conditions.ts";
 import type { JobContext } from "../job/context.ts";
+import { awaitsFiles } from "../job/observe-move.ts";
 import { cleanupTimeSince } from "../job/observe-stop.ts";
 import { runtimeNameOf, whyFilesLost } from "../job/workspace.ts";
 import type { StepContext } from "./context.ts";
@@ -63,6 +64,13 @@ export function observeStopping(context: JobContext, position = afterAllSteps, a
     },
   ];
 }
+
+/** Reports what keeps cleanup steps from starting. */
+export const observeSuspension = (context: JobContext): Omit<SuspensionEvent, "type"> => ({
+  isSuspended: context.isSuspended,
+  ...(awaitsFiles(context) && { awaitsFiles: true }),
+  now: context.now,
+});
 
 /** Reports the job and the Action around a step, if they are stopping. */
 export const stoppingAround = (context: StepContext): StoppingParent[] =>

@@ -6,7 +6,7 @@ import { passesJobStatus } from "#workflows/input-use.ts";
 import type { ActionWork } from "#workflows/plan.ts";
 import { actionDeadline } from "../job/observe-queue.ts";
 import { whyFilesLost } from "../job/workspace.ts";
-import { observeCancel, stoppingInside } from "./cleanup.ts";
+import { observeCancel, observeSuspension, stoppingInside } from "./cleanup.ts";
 import { continuesOnError, innerScope, type StepContext } from "./context.ts";
 import { observeEnded, observeFinished, partialResult, type Sequence } from "./observe-end.ts";
 import { observeStart } from "./observe-start.ts";
@@ -22,7 +22,7 @@ export const stepActionObservers: Observers<typeof stepActionMachine, StepContex
   STEPS_FINISHED: (context) => observeFinished(context, sequenceOf(context)),
   STEPS_ENDED: (context) => observeEnded(context, sequenceOf(context), stoppingInside(context)),
   CANCEL: observeCancel,
-  SUSPENSION_SEEN: ({ isSuspended, now }) => ({ isSuspended, now }),
+  SUSPENSION_SEEN: observeSuspension,
   TIME_OUT(context) {
     const { step, now, hasPassed } = context;
     if (!hasPassed(actionDeadline(context))) return undefined;

@@ -13,7 +13,14 @@ import { loadLifecycles, type Revision } from "../../statecharts-diff/revision.t
 import { graphOf } from "../graph.ts";
 import { layOut } from "../layout.ts";
 import { statelyDefinition } from "../stately.ts";
-import { type ChartData, layoutKey, type RevisionData, type Side, type TransitionData } from "./data.ts";
+import {
+  type ChartData,
+  collapsibleStates,
+  layoutKey,
+  type RevisionData,
+  type Side,
+  type TransitionData,
+} from "./data.ts";
 
 export interface Source {
   readonly root: string;
@@ -115,8 +122,7 @@ function changeOf(changes: readonly Change[], side: Side, embed: (file: string) 
 /** Lays out every combination of collapsed parents in advance, so that the page needs no layout library. */
 async function layoutsOf(chart: NestedStatechart): Promise<Record<string, Diagram>> {
   let combinations: string[][] = [[]];
-  for (const { name, kind, parents } of chart.states) {
-    if (kind !== "parent" || name === chart.name) continue;
+  for (const { name, parents } of collapsibleStates(chart)) {
     const visible = combinations.filter((collapsed) => !parents.some((parent) => collapsed.includes(parent)));
     combinations = [...combinations, ...visible.map((collapsed) => [...collapsed, name])];
   }

@@ -69,3 +69,9 @@ export function layoutKey({ states }: NestedStatechart, collapsed: readonly stri
     .map(({ name }) => name)
     .join();
 }
+
+/** Each of these parents doubles the number of layouts, so a phase always shows its substates. */
+export function collapsibleStates({ name: root, states }: NestedStatechart): NestedStatechart["states"] {
+  const phases = states.flatMap(({ substate, parents }) => (substate ? parents.slice(-1) : []));
+  return states.filter(({ name, kind }) => kind === "parent" && name !== root && !phases.includes(name));
+}

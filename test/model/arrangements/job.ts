@@ -226,7 +226,8 @@ const continued: Scene<WorkflowStage, JobEvent> = {
 
 const archive = archiveOf("save");
 const saved: JobEvent = { type: "WORKSPACE_SAVED", archive, reason: "NodeDrain", now };
-const move: JobEvent[] = [saved, { type: "RESTORE_DUE" }, { type: "RESTORE_STARTED", now }];
+const savedAgain: JobEvent = { ...saved, archive: archiveOf("again") };
+const move: JobEvent[] = [saved, savedAgain, { type: "RESTORE_DUE" }, { type: "RESTORE_STARTED", now }];
 const saveProblem: JobEvent = { type: "SAVE_PROBLEM", message };
 const bound = { phase: "Bound", boundPod: "p", boundPodUID: "u" } as const;
 const save = { reason: "NodeDrain", time: completionTime } as const;
@@ -278,8 +279,12 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
     scene({
       name: "a job that waits long at a gate",
       spec: { jobs: { build: gated } },
-      events: ({ value }) =>
-        value === "Waiting" ? [ready] : [saved, saveProblem, { type: "GATE_WAITING", waitedMs: 600_000 }],
+      events: (snapshot) => {
+        if (statusOf(snapshot).savedFiles !== undefined) return [savedAgain];
+        return snapshot.value === "Waiting"
+          ? [ready]
+          : [saved, saveProblem, { type: "GATE_WAITING", waitedMs: 600_000 }];
+      },
       follows: followsGate,
     }),
     scene({ name: "a job by itself", spec: alone, events }),
@@ -482,7 +487,8 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
       stage.refuses = persistentWorkspaces.kind;
       await stage.deleteChild(persistentWorkspaces, await stage.workspaceName(subject));
     },
-    WORKSPACE_SAVED: (stage) => stage.setWorkspace(subject, { ...bound, save: { ...save, request: "save", archive } }),
+    WORKSPACE_SAVED: (stage, { archive }) =>
+      stage.setWorkspace(subject, { ...bound, save: { ...save, request: "save", archive } }),
     SAVE_PROBLEM: (stage) => stage.setWorkspace(subject, { ...bound, save: { ...save, error: message } }),
     async RESTORE_DUE(stage) {
       const key = { namespace, name: await stage.workspaceName(subject) };

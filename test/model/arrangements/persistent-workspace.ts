@@ -87,6 +87,12 @@ class WorkspaceStage implements Stage {
     await this.patch({ metadata: { annotations: { [annotations.transferReport]: JSON.stringify(report) } } });
   }
 
+  async reportDelay(error: string): Promise<void> {
+    const workspace = await this.plane.client.of(persistentWorkspaces).get({ name, namespace });
+    const report = { retrying: pendingSave(workspace.status) ?? pendingRestore(workspace), error };
+    await this.patch({ metadata: { annotations: { [annotations.transferReport]: JSON.stringify(report) } } });
+  }
+
   /** Ends the workspace's job, and asks for its disk space as the agent would. */
   async requestEviction(): Promise<void> {
     await this.patch({
@@ -155,11 +161,23 @@ const saveNeeded: Sample<"SAVE_NEEDED"> = {
 };
 const termination: Sample<"LOSE"> = { ...loss, reason: "BoundPodDeleting" };
 
+/** Each error is reported once. */
+function delays(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
+  const isReported = statusOf(snapshot).conditions?.some((condition) => condition.message.startsWith("retrying"));
+  return isReported ? [] : [{ type: "TRANSFER_DELAYED", message, now }];
+}
+
+function restoreResults(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
+  if (statusOf(snapshot).restoreTime !== undefined) return [];
+  return [{ type: "RESTORED", now }, { type: "RESTORE_FAILED", message, now }, ...delays(snapshot)];
+}
+
 function saveResults(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
   if (pendingSave(statusOf(snapshot)) === undefined) return [];
   return [
     { type: "SAVED", archive: archiveOf("save"), now },
     { type: "SAVE_FAILED", message, now },
+    ...delays(snapshot),
   ];
 }
 
@@ -278,11 +296,9 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
       { finalizers: [workspaceFinalizer], spec: { restoreFrom: { name: "old", archive: archiveOf("old") } } },
       {
         Pending: () => [bindTo(true)],
-        Bound: () => [
-          { type: "RESTORED", now },
-          { type: "RESTORE_FAILED", message, now },
-        ],
+        Bound: restoreResults,
       },
+      (_, { type }) => (type === "BIND" ? { type: "RESTORE_NEEDED", now } : undefined),
     ),
     scene(
       "a workspace whose image is not allowed",
@@ -327,6 +343,8 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
     SAVE_UNNEEDED: (stage) => stage.patch({ spec: { save: false } }),
     SAVED: (stage) => stage.report(),
     SAVE_FAILED: (stage) => stage.report(message),
+    TRANSFER_DELAYED: (stage) => stage.reportDelay(message),
+    RESTORE_NEEDED: noAction,
     RESTORED: (stage) => stage.report(),
     RESTORE_FAILED: (stage) => stage.report(message),
     TTL_SEEN: noAction,

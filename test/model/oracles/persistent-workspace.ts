@@ -1,4 +1,5 @@
 import type { WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
+import { clip } from "#machines/lib/text.ts";
 import type { PodProblem } from "#machines/persistent-workspace/pod-problems.ts";
 import { parseTime } from "#util/time.ts";
 import {
@@ -35,9 +36,19 @@ const usageFields = ["activeRuns", "lastUsedTime", "conditions"];
 const saveOf = (status: Status) => (status.save ?? {}) as Partial<WorkspaceSave>;
 const isSaving = (status: Status) => "request" in saveOf(status) && !("archive" in saveOf(status));
 const saveResults = { SAVED: isSaving, SAVE_FAILED: isSaving };
+const isRestoring = (status: Status) => status.phase === "Bound" && condition(status, "Restored")?.status === "False";
+const isUsable = (status: Status) => !isRestoring(status) && !("request" in saveOf(status));
+
+/** Errors are shortened to 256 characters. */
+const errorOf = (event: { readonly type: string }) => clip(String(field(event, "message")), 256);
+const showsDelay = (status: Status, event: { readonly type: string }) =>
+  condition(status, isRestoring(status) ? "Restored" : "Saved")?.message ===
+  `retrying after an error: ${errorOf(event)}`;
+const isNewDelay: HandlesEvent = (before, event) =>
+  (isRestoring(before) || isSaving(before)) && !showsDelay(before, event);
 
 const startsSave: HandlesEvent = (before, event) => {
-  if ("request" in saveOf(before)) return false;
+  if (!isUsable(before)) return false;
   if (field(event, "reason") === "PodDeletion") return true;
   const isBusy = field(event, "isOfJob") === true || field(event, "activeRuns") !== 0;
   return !field(event, "isBackingOff") && !(field(event, "reason") === "Rollout" && isBusy);
@@ -88,15 +99,17 @@ export const persistentWorkspaceOracle: Oracle = {
         }),
     },
     Bound: {
-      ...always("RESTORED", "RESTORE_FAILED"),
-      ...saveResults,
+      RESTORED: isRestoring,
+      TRANSFER_DELAYED: isNewDelay,
+      RESTORE_NEEDED: isUsable,
       SAVE_NEEDED: startsSave,
-      SAVE_UNSUPPORTED: (before, event) => !saveOf(before).request && saveOf(before).error !== field(event, "message"),
-      ...always("LOSE", "DELETED"),
+      SAVE_UNSUPPORTED: (before, event) => isUsable(before) && saveOf(before).error !== errorOf(event),
+      ...saveResults,
+      ...always("RESTORE_FAILED", "LOSE", "DELETED"),
       TTL_SEEN: hasExpired,
       EVICTION_REQUESTED: (_, event) => field(event, "isEvictable") === true && field(event, "activeRuns") === 0,
       SAVE_UNNEEDED: (before, event) =>
-        saveOf(before).archive ? !field(event, "isOfRunningJob") : has(before, "save"),
+        saveOf(before).archive ? !field(event, "isOfRunningJob") : has(before, "save") && !isRestoring(before),
       ...usage,
       POD_READY: (before) => conditionChanged(before, "PodReady", { status: "True", reason: "PodReady" }),
       POD_NOT_READY: (before, event) =>
@@ -112,7 +125,7 @@ export const persistentWorkspaceOracle: Oracle = {
       NOT_DELETED: true,
       FINALIZER_LEFT: (before) => !has(before, "boundPodUID"),
     },
-    Lost: { ...saveResults, FINALIZER_LEFT: true, ...usage, TTL_SEEN: hasExpired },
+    Lost: { TRANSFER_DELAYED: isNewDelay, ...saveResults, FINALIZER_LEFT: true, ...usage, TTL_SEEN: hasExpired },
   },
   leadsTo: {
     WAIT: ["Pending"],
@@ -123,6 +136,8 @@ export const persistentWorkspaceOracle: Oracle = {
     EVICTION_REQUESTED: ["Released"],
     TTL_SEEN: ({ before }) => [before.phase === "Lost" ? "Lost" : "Released"],
     RESTORE_FAILED: ["Lost"],
+    RESTORE_NEEDED: ["stays"],
+    TRANSFER_DELAYED: ["stays"],
     RESTORED: ["stays"],
     SAVE_NEEDED: ["stays"],
     SAVE_UNSUPPORTED: ["stays"],
@@ -154,6 +169,10 @@ export const persistentWorkspaceOracle: Oracle = {
         !["SAVE_FAILED", "SAVE_UNSUPPORTED"].includes(event.type) ||
         (!saveOf(after).request &&
           String(field(event, "message")).startsWith(String(saveOf(after).error?.slice(0, 100)))),
+      "a delayed transfer is explained, and continues":
+        event.type !== "TRANSFER_DELAYED" || (showsDelay(after, event) && isSaving(after) === isSaving(before)),
+      "a lost workspace is not being restored":
+        after.phase !== "Lost" || condition(after, "Restored")?.reason !== "Restoring",
       "a discarded save leaves nothing": event.type !== "SAVE_UNNEEDED" || !has(after, "save"),
       "only a successful restore lets Runs start":
         has(after, "restoreTime") === (has(before, "restoreTime") || event.type === "RESTORED"),

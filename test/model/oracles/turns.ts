@@ -150,16 +150,18 @@ export const stepsFinished: Decide = (before, event) => {
   return isBad || field(event, "reason") ? retriedOrFailed(before, event, field(event, "reason")) : ["Succeeded"];
 };
 
-/** The time for cleanup is paused exactly while the run is suspended. */
+const blocksCleanup = (event: Move["event"]) => Boolean(field(event, "isSuspended") || field(event, "awaitsFiles"));
+
+/** The time for cleanup is paused exactly while the run is suspended, or a step waits for the files of a move. */
 export const suspensionSeen: Decide = (before, event) =>
-  has(before, "stopTime") && has(before, "pauseTime") !== field(event, "isSuspended") ? ["stays"] : undefined;
+  has(before, "stopTime") && has(before, "pauseTime") !== blocksCleanup(event) ? ["stays"] : undefined;
 
 const usedForCleanup = ({ stopTime, pauseTime }: Status, now: unknown) =>
   Math.round(number(pauseTime ? parseTime(String(pauseTime)) : now) - number(parseTime(String(stopTime))));
 
 function checkSuspension({ before, event, after }: Move): string[] {
   return claims({
-    "cleanup is paused while the run is suspended": has(after, "pauseTime") === field(event, "isSuspended"),
+    "cleanup is paused while it cannot run": has(after, "pauseTime") === blocksCleanup(event),
     "a suspension takes no time from cleanup":
       usedForCleanup(before, field(event, "now")) === usedForCleanup(after, field(event, "now")),
   });

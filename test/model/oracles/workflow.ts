@@ -133,7 +133,8 @@ const otherWorkspace = ({ before }: Move) =>
 const isBetweenSteps = (before: Status) =>
   stepsOf(before).every((each) => hasEnded(each) || each.phase === "Waiting") && !stepsOf(before).every(hasEnded);
 
-const moving = always("WORKSPACE_SAVED", "RESTORE_STARTED", "RESTORE_DUE");
+const isSaved = (job: Status) => has(job, "savedFiles");
+const moving = { WORKSPACE_SAVED: true, RESTORE_DUE: isSaved } as const;
 
 const isBehindOtherWork = (event: Move["event"]) => field(event, "waitsFor") === "OtherWork";
 const endsWait = (before: Status, event: Move["event"]) => has(before, "queuedSince") && !isBehindOtherWork(event);
@@ -171,6 +172,7 @@ const jobRules: Oracle = {
     Running: {
       STEPS: stepsDiffer,
       QUEUE_SEEN: (before, event) => has(before, "queuedSince") !== isBehindOtherWork(event),
+      RESTORE_STARTED: isSaved,
       ...always("STEPS_FINISHED", "CANCEL", "TIME_OUT", "WORKSPACE_LOST"),
       EMPTY_WORKSPACE_LOST: nothingEnded,
       WORKSPACE_MISSING: nothingEnded,
@@ -183,9 +185,16 @@ const jobRules: Oracle = {
       STEPS: stepsDiffer,
       QUEUE_SEEN: endsWait,
       ...always("CANCEL", "TIME_OUT", "WORKSPACE_LOST", "SAVE_PROBLEM", "WORKSPACE_SAVED"),
-      GATE_WAITING: (_, event) => number(field(event, "waitedMs")) >= 10 * 60_000,
+      GATE_WAITING: (before, event) => !isSaved(before) && number(field(event, "waitedMs")) >= 10 * 60_000,
     },
-    Stopping: { STEPS: stepsDiffer, QUEUE_SEEN: endsWait, STEPS_ENDED: true, SUSPENSION_SEEN: true, ...moving },
+    Stopping: {
+      STEPS: stepsDiffer,
+      QUEUE_SEEN: endsWait,
+      RESTORE_STARTED: isSaved,
+      STEPS_ENDED: true,
+      SUSPENSION_SEEN: true,
+      ...moving,
+    },
   },
   leadsTo: {
     INPUTS_RESOLVED: ["Queued"],
@@ -242,7 +251,7 @@ const jobRules: Oracle = {
           : (field(move.event, "archive") ?? before.savedFiles)),
       "a wait behind other work is recorded": move.event.type !== "QUEUE_SEEN" || recordsWait(move),
       "another attempt has not waited yet": !isRepeat || !(has(after, "queuedSince") || has(after, "queuedMs")),
-      "a move changes no step": !(move.event.type in moving) || !differs(steps, stepsOf(before)),
+      "a move changes no step": !/WORKSPACE_SAVED|RESTORE_/.test(move.event.type) || !differs(steps, stepsOf(before)),
       "a restore creates a workspace": move.event.type !== "RESTORE_DUE" || effects.includes("createWorkspace"),
       "only a long wait at a gate asks for a save":
         effects.includes("saveWorkspace") === (move.event.type === "GATE_WAITING"),

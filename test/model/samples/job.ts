@@ -90,7 +90,7 @@ export const jobSamples: Samples<JobEvent> = {
   RESTORE_STARTED: [{ type: "RESTORE_STARTED", image: "bash:6", now: at(11) }],
   SAVE_PROBLEM: [{ type: "SAVE_PROBLEM", message }],
   GATE_WAITING: [599_999, 600_000].map((waitedMs) => ({ type: "GATE_WAITING", waitedMs })),
-  SUSPENSION_SEEN: [suspendedRun, resumedRun],
+  SUSPENSION_SEEN: [suspendedRun, resumedRun, { ...resumedRun, awaitsFiles: true }],
   TIME_OUT: [{ type: "TIME_OUT", message, now: at(18) }],
 };
 
@@ -111,19 +111,24 @@ export const jobWalk: Walk = {
       steps: [step("test", "Waiting"), step("package", "Waiting")],
     }),
   ],
-  minimumPaths: 384,
+  minimumPaths: 1713,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobSnapshot;
     const { steps, reason, collision, artifacts, continued, pauseTime, attempt = 1, opened } = context.status;
-    return [
+    const decisive = [
       value,
+      steps?.map((each) => [each.phase, each.continued]),
+      value === "Stopping" ? reason : undefined,
+    ];
+    // The other fields do not interact with a move, and would double the number of statuses.
+    if (context.status.savedFiles !== undefined) return [...decisive, "saved", collision === maxCollisions];
+    return [
+      ...decisive,
       continued,
       pauseTime !== undefined,
       // No other guard reads the wait, so a few statuses with a wait are enough.
       context.status.queuedSince !== undefined && steps?.[0]?.completionTime === undefined && !collision && !artifacts,
       value === "Queued" && attempt > (opened?.attempt ?? 1),
-      steps?.map((each) => [each.phase, each.continued]),
-      value === "Stopping" ? reason : undefined,
       bucket(collision, maxCollisions),
       Object.keys(artifacts ?? {}),
     ];

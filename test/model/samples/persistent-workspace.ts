@@ -105,6 +105,8 @@ export const persistentWorkspaceSamples: Samples<PersistentWorkspaceEvent> = {
   SAVE_UNNEEDED: [true, false].map((isOfRunningJob) => ({ type: "SAVE_UNNEEDED", isOfRunningJob })),
   SAVED: [{ type: "SAVED", archive: archiveOf("save"), now: at(51) }],
   SAVE_FAILED: [{ type: "SAVE_FAILED", message, now: at(51) }],
+  TRANSFER_DELAYED: [{ type: "TRANSFER_DELAYED", message, now: at(51) }],
+  RESTORE_NEEDED: [{ type: "RESTORE_NEEDED", now: at(11) }],
   RESTORED: [{ type: "RESTORED", now: at(12) }],
   RESTORE_FAILED: [{ type: "RESTORE_FAILED", message, now: at(12) }],
   NOT_DELETED: [{ type: "NOT_DELETED" }],
@@ -113,7 +115,7 @@ export const persistentWorkspaceSamples: Samples<PersistentWorkspaceEvent> = {
 
 export const persistentWorkspaceWalk: Walk = {
   samples: persistentWorkspaceSamples,
-  minimumPaths: 10,
+  minimumPaths: 55,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as PersistentWorkspaceSnapshot;
     const { boundPodUID, reason, activeRuns, lastUsedTime, conditions, save } = context.status;
@@ -126,6 +128,9 @@ export const persistentWorkspaceWalk: Walk = {
       lastUsedTime,
       ready,
       save && [save.request, save.archive].map(Boolean),
+      value === "Bound" && conditions?.some(({ type, status }) => type === "Restored" && status === "False"),
+      // Only the guards of TRANSFER_DELAYED read the error, so a few statuses with an error are enough.
+      activeRuns === undefined && conditions?.some(({ message }) => message.startsWith("retrying")),
     ];
   },
 };

@@ -1,12 +1,15 @@
 import { expect, test } from "vitest";
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { RunSpec, RunStatus } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
 import type { JobContext } from "#controllers/workflow-run/job/context.ts";
 import { jobObservers } from "#controllers/workflow-run/job/observe-steps.ts";
 import { cancelFacts } from "#controllers/workflow-run/job/observe-stop.ts";
 import { type JobEvent, jobMachine } from "#machines/job/machine.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { artifact, job, step } from "../arrangements/workflow-stage.ts";
+import { archiveOf } from "../samples/samples.ts";
 import {
   cancel,
   groupCases,
@@ -67,11 +70,13 @@ const unavailable =
         ownedRun(runName, { phase: isClaimed ? "Running" : "Pending" }),
       ]),
     );
-    const hasFiles = some(status, "Succeeded", "Failed", "Cancelled") || (isClaimed && isActive(status));
+    const isSaved = status.savedFiles !== undefined;
+    const hasFiles = isSaved || some(status, "Succeeded", "Failed", "Cancelled") || (isClaimed && isActive(status));
     const more = mayRetry && retry;
     const lost: JobEvent = {
       type: "WORKSPACE_LOST",
-      message: workspace === "Lost" ? podLost : "the job's files were deleted",
+      message:
+        workspace === "Lost" ? podLost : isSaved ? containing("could not be restored") : "the job's files were deleted",
       ...(isOpen(status) && !isActive(status) && { outputs }),
       ...more,
       now,
@@ -88,10 +93,38 @@ const unavailable =
     } as const;
     return [
       { plan: mayRetry ? retrying : plan, workspace, seen: { runs } },
-      hasFiles ? lost : unused[workspace],
+      isSaved && workspace === "absent"
+        ? isActive(status) && { type: "RESTORE_DUE" }
+        : hasFiles
+          ? lost
+          : unused[workspace],
       finished(status, { outputs, ...more }),
       slotsSeen(status),
       due,
+    ];
+  };
+
+const archive = archiveOf("save");
+
+/** The job's workspace has been saved, or is a new workspace that will restore the archive. */
+const moving =
+  (stage: "saved" | "new") =>
+  (status: JobStatus): Case<Objects, JobEvent> => {
+    const name = workspaceName(status);
+    const save = { reason: "NodeDrain", request: "save", archive, time: timestamp(now) } as const;
+    const object: PersistentWorkspace = {
+      metadata: { name, uid: name, labels: { [labels.attempt]: String(status.attempt) } },
+      spec: { runtime: "bash", ...(stage === "new" && { restoreFrom: { name, archive } }) },
+      status: stage === "new" ? { phase: "Pending" } : { phase: "Bound", save },
+    };
+    const isSaved = status.savedFiles !== undefined;
+    return [
+      { plan, seen: { workspaces: new Map([[name, { kind: "owned", object }]]) } },
+      stage === "saved" && !isSaved && { type: "WORKSPACE_SAVED", archive, reason: "NodeDrain", now },
+      stage === "new" && isSaved && { type: "RESTORE_STARTED", image: expect.any(String), now },
+      finished(status),
+      !isActive(status) && { type: "STEPS_ENDED", stopping: [stoppingParent(status)], outputs, now },
+      suspension(false),
     ];
   };
 
@@ -241,6 +274,10 @@ testObservers("job", {
         finished(status, { ...outputError(status, "OutputsTooLarge") }),
       ],
     }),
+    ...phases(["Running", "Suspended", "Stopping"], jobContextOf, {
+      "the workspace is saved": moving("saved"),
+      "a new workspace refers to the archive": moving("new"),
+    }),
     ...phases(["Stopping"], jobContextOf, {
       "the cleanup deadline is near": stoppingFor(299_999),
       "the cleanup deadline is reached": stoppingFor(300_000),
@@ -252,7 +289,11 @@ testObservers("job", {
     }),
   }),
   sentBy: { ...sentByRetry, STEPS: "the statecharts of the steps" },
-  impossible: { "a job that has kept its files requests no workspace": /INPUTS_RESOLVED 1; .*WORKSPACE_REFUSED 2/ },
+  impossible: {
+    "a job that has kept its files requests no workspace": /INPUTS_RESOLVED 1; .*WORKSPACE_REFUSED 2/,
+    "a saved job has no empty workspace":
+      /WORKSPACE_SAVED((?!RESTORE_STARTED).)*(EMPTY_WORKSPACE_LOST|NAME_TAKEN|WORKSPACE_REFUSED)/,
+  },
 });
 
 test.each([

@@ -6,7 +6,7 @@ import type {
 } from "#api/kinds/persistent-workspace.ts";
 import { annotations, workspaceFinalizer } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
-import type { TransferReport } from "#api/workspace-save.ts";
+import type { RetryReport, TransferReport } from "#api/workspace-save.ts";
 import type { SeenPod } from "#controllers/persistent-workspace/dedicated-pod.ts";
 import { type Seen, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import { makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
@@ -90,28 +90,29 @@ const lost = (found: Pod | undefined, reason: LoseReason, text: string, others: 
   }));
 const isSaving = ({ save }: Status) => save?.request !== undefined && save.archive === undefined;
 const request = "w-uid-1";
-const reported = (report: TransferReport) => ({
+const reported = (report: TransferReport | RetryReport) => ({
   meta: { annotations: { [annotations.transferReport]: JSON.stringify(report) } },
 });
 const needsSave = (reason: WorkspaceSave["reason"], given: Given, others: Expected = {}) =>
   situation({ saving: {}, ...given }, ({ save }) => ({
-    SAVE_NEEDED: { reason, request, isOfJob: false, activeRuns: 0, isBackingOff: save?.error !== undefined, now },
+    SAVE_NEEDED: { reason, request, isOfJob: false, activeRuns: 0, isBackingOff: save?.failures !== undefined, now },
     SAVE_UNNEEDED: false,
     ...others,
   }));
 const draining = { [annotations.draining]: ago(0) };
 
 /** The default Pod has an old agent, so this workspace is not bound to it. */
-const restoring = (result: { error?: string }, expected: Expected) =>
+const restoring = (report: TransferReport | RetryReport, expected: Expected) =>
   situation(
     {
       spec: { restoreFrom: { name: "old", archive: archiveOf("old") } },
       areOutdated: true,
-      ...reported({ request: "w-uid-restore", ...result }),
+      ...reported(report),
     },
-    ({ restoreTime }) => ({
+    (status) => ({
       ...waits("waiting for Runtime bash to replace its outdated Pods"),
-      ...(restoreTime === undefined && expected),
+      ...(status.restoreTime === undefined && { RESTORE_NEEDED: { now }, ...expected }),
+      ...(isSaving(status) && { TRANSFER_DELAYED: false }),
     }),
   );
 const finalizers = [workspaceFinalizer];
@@ -329,11 +330,18 @@ testObservers("persistent-workspace", {
     "the agent could not save the files": situation(reported({ request, error: "full" }), (status) => ({
       SAVE_FAILED: isSaving(status) && { message: "full", now },
     })),
+    "the agent retries the save": situation(reported({ retrying: request, error: "denied" }), (status) => ({
+      TRANSFER_DELAYED: isSaving(status) && { message: "denied", now },
+    })),
+    "the agent retries the restore": restoring(
+      { retrying: "w-uid-restore", error: "denied" },
+      { TRANSFER_DELAYED: { message: "denied", now } },
+    ),
     "the report is about an earlier save": situation(reported({ request: "w-uid-0", archive: archiveOf("w-uid-0") })),
     "the report names the archive of another workspace": situation(reported({ request, archive: archiveOf("other") })),
-    "the agent has restored the files": restoring({}, { RESTORED: { now } }),
+    "the agent has restored the files": restoring({ request: "w-uid-restore" }, { RESTORED: { now } }),
     "the agent could not restore the files": restoring(
-      { error: "damaged" },
+      { request: "w-uid-restore", error: "damaged" },
       { RESTORE_FAILED: { message: "damaged", now } },
     ),
     "the Pod is not ready": situation({ podNamed: () => pod({}, "Pending") }, notReady),
@@ -346,5 +354,8 @@ testObservers("persistent-workspace", {
       "was replaced by another Pod with the same name",
     ),
   }),
-  impossible: { "a workspace that was never bound has no Pod to lose": /Pending (DELETED|TTL_SEEN); Released LOSE/ },
+  impossible: {
+    "a workspace that was never bound has no Pod to lose": /Pending (DELETED|TTL_SEEN); Released LOSE/,
+    "a restore begins before it can fail": /BIND 1; Bound RESTORE_FAILED/,
+  },
 });

@@ -2,6 +2,8 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { holdsRuns } from "#api/workspace-save.ts";
+import type { Change } from "#apiserver/index.ts";
 import { parseTime } from "#util/time.ts";
 import type { Rule } from "../rules/rule.ts";
 import { resourceOf, type World } from "../world.ts";
@@ -34,26 +36,43 @@ export const hasPausedCleanup = (world: World): boolean =>
     .some((job) => [job, ...stepsOf(world, job)].some(({ status }) => status.phase === "Stopping"));
 
 export function cleanupRules(world: World): Rule {
-  /** The periods in which each run was suspended, by UID. */
-  const suspensions = new Map<string, { from: number; to?: number }[]>();
+  /** The periods in which each run (by UID) or job (by subject) could not clean up. */
+  const periodsByKey = new Map<string, { from: number; to?: number }[]>();
+
+  function notePause(key: string, isPaused: boolean): void {
+    const periods = periodsByKey.get(key) ?? [];
+    const open = periods.find(({ to }) => to === undefined);
+    if (isPaused === (open !== undefined)) return;
+    if (open === undefined) periodsByKey.set(key, [...periods, { from: world.clock.now() }]);
+    else open.to = world.clock.now();
+  }
 
   function noteSuspensions(): void {
+    for (const flow of world.objects(workflowRuns)) notePause(flow.metadata.uid, isSuspended(world, flow));
+  }
+
+  function awaitsFiles(job: JobView): boolean {
+    const step = allStepsOf(world, job).findLast(({ status }) => status.phase === "Running");
+    const run = world.object(runs, step?.status.runName ?? "");
+    if (run === undefined || run.status?.phase === "Running") return false;
+    const workspace = world.object(persistentWorkspaces, run.spec.workspace?.name ?? "");
+    return job.status.savedFiles !== undefined || (workspace !== undefined && holdsRuns(workspace));
+  }
+
+  function noteStoppingJobs({ resource }: Change): void {
+    if (![workflowRuns, runs, persistentWorkspaces].map(resourceOf).includes(resource)) return;
+    const isStopping = ({ stopTime, steps }: JobView["status"]) => stopTime ?? steps?.some((step) => step.stopTime);
     for (const flow of world.objects(workflowRuns)) {
-      const periods = suspensions.get(flow.metadata.uid) ?? [];
-      const open = periods.find(({ to }) => to === undefined);
-      if (isSuspended(world, flow) === (open !== undefined)) continue;
-      if (open === undefined) suspensions.set(flow.metadata.uid, [...periods, { from: world.clock.now() }]);
-      else open.to = world.clock.now();
+      if (!Object.values(flow.status?.jobs ?? {}).some(isStopping)) continue;
+      for (const job of jobsOf(world, flow)) notePause(job.subject, isSuspended(world, flow) || awaitsFiles(job));
     }
   }
 
-  /** Returns the milliseconds since the given time, not counting suspensions. */
-  function activeMsSince(flow: WorkflowRun, since: string | undefined): number {
+  /** Returns the milliseconds since the given time, not counting the pauses of a run or a job. */
+  function activeMsSince(key: string, since: string | undefined): number {
     const now = world.clock.now();
     const start = parseTime(since) ?? now;
-    const pauses = (suspensions.get(flow.metadata.uid) ?? []).map(({ from, to = now }) =>
-      Math.max(0, to - Math.max(from, start)),
-    );
+    const pauses = (periodsByKey.get(key) ?? []).map(({ from, to = now }) => Math.max(0, to - Math.max(from, start)));
     return now - start - pauses.reduce((sum, ms) => sum + ms, 0);
   }
 
@@ -72,8 +91,8 @@ export function cleanupRules(world: World): Rule {
   }
 
   /** Whether a job or step had used up five minutes and its own timeout when it ended. */
-  function wasOutOfTime(flow: WorkflowRun, since: string | undefined, { spec, status }: JobView | StepView): boolean {
-    const usedMs = activeMsSince(flow, since) - activeMsSince(flow, status.completionTime);
+  function wasOutOfTime(key: string, since: string | undefined, { spec, status }: JobView | StepView): boolean {
+    const usedMs = activeMsSince(key, since) - activeMsSince(key, status.completionTime);
     return usedMs >= cleanupMs + (timeoutMsOf(spec) ?? 0) - toleranceMs;
   }
 
@@ -95,13 +114,14 @@ export function cleanupRules(world: World): Rule {
           (step) => step.spec.if !== undefined && step.status.phase !== "Waiting" && step.status.phase !== "Skipped",
         )
         .reduce((sum, step) => sum + declaredMs(step), 0);
-      const lateMs = activeMsSince(old, stopTimes.get(keyOf(job))) - cleanupMs - extraMs;
+      const lateMs = activeMsSince(subject, stopTimes.get(keyOf(job))) - cleanupMs - extraMs;
       if (lateMs >= 0)
         world.check("a timeout does not fire late", lateMs <= toleranceMs, subject, `its cleanup is ${lateMs} ms late`);
     }
   }
 
   function hasFiles(job: JobView): boolean {
+    if (job.status.savedFiles !== undefined) return true;
     const run = allStepsOf(world, job)
       .flatMap(({ status }) => world.lastVersion(runs, status.runName ?? "") ?? [])
       .at(-1);
@@ -113,7 +133,7 @@ export function cleanupRules(world: World): Rule {
   const wasPrevented = ({ status }: StepView) =>
     status.phase === "Skipped" || (status.phase === "Cancelled" && !world.cancelledByUser.has(status.runName ?? ""));
 
-  function checkSteps(flow: WorkflowRun, job: JobView, parent: JobView | StepView): void {
+  function checkSteps(job: JobView, parent: JobView | StepView): void {
     const steps = stepsOf(world, parent);
     const first = steps.findIndex(
       ({ status }) => status.phase !== "Skipped" && !(status.phase === "Succeeded" || status.continued),
@@ -136,7 +156,7 @@ export function cleanupRules(world: World): Rule {
               { ...known, cancelled: true },
             ];
       if (step.spec.suspend || !cases.every((status) => conditionValue(step.spec.if, status))) continue;
-      if ([job, parent].some((each) => wasOutOfTime(flow, stopTimes.get(keyOf(each)), step))) continue;
+      if ([job, parent].some((each) => wasOutOfTime(job.subject, stopTimes.get(keyOf(each)), step))) continue;
       const check = parent === job ? "cleanup steps run" : "the cleanup steps of an Action run";
       world.check(check, !wasPrevented(step), step.subject, `${step.status.phase} ${step.status.reason}`);
     }
@@ -159,7 +179,7 @@ export function cleanupRules(world: World): Rule {
     const ends = dependenciesOf(definitionOf(world, flow).jobs, job.id).map(
       (id) => flow.status?.jobs?.[id]?.completionTime,
     );
-    if ([timedOutAt, ...ends].every((since) => wasOutOfTime(flow, since, job))) return;
+    if ([timedOutAt, ...ends].every((since) => wasOutOfTime(flow.metadata.uid, since, job))) return;
     const wasStopped = status.phase !== "Failed" && (status.reason === "Stopped" || status.reason === "TimedOut");
     world.check("cleanup jobs run", !wasStopped, subject, `${status.phase} ${status.reason}: ${status.message}`);
   }
@@ -171,13 +191,14 @@ export function cleanupRules(world: World): Rule {
     for (const job of jobsWithNewPhase(world, flow, old).filter(({ status }) => hasEnded(status.phase))) {
       if (!job.isMatrix || job.status.instances === undefined) checkJob(flow, old, job);
       if (!hasFiles(job)) continue;
-      for (const parent of [job, ...stepsOf(world, job)]) checkSteps(flow, job, parent);
+      for (const parent of [job, ...stepsOf(world, job)]) checkSteps(job, parent);
     }
   });
 
   return {
     change(change) {
       if (change.resource === resourceOf(workflowRuns)) noteSuspensions();
+      noteStoppingJobs(change);
       checkUpdate(change);
     },
   };

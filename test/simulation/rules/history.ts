@@ -19,6 +19,9 @@ const processOf: Readonly<Record<string, string>> = {
   controller: "controllers",
 };
 
+/** A writer's clock can be wrong by the whole skew, and its timestamps are then rounded to microseconds. */
+const toleranceMs = maxSkewMs + 0.002;
+
 const phaseOf = (object: KubeObject): string => (object as { status?: StoredHistory }).status?.phase ?? "Pending";
 const lengthOf = ({ entries, dropped }: Timeline): number => entries.length + dropped;
 
@@ -39,8 +42,8 @@ export function historyRules(world: World, report: Report): Rule {
     if (!world.network.hasSentStatus(processOf[entry.writer ?? ""] ?? "", previous.metadata))
       return "has another writer";
     const time = parseTime(entry.time) ?? Number.NaN;
-    const earliest = (enteredAt.get(previous.metadata.uid) ?? 0) - maxSkewMs;
-    return time >= earliest && time <= world.clock.now() + maxSkewMs ? undefined : "happened at another time";
+    const earliest = (enteredAt.get(previous.metadata.uid) ?? 0) - toleranceMs;
+    return time >= earliest && time <= world.clock.now() + toleranceMs ? undefined : "happened at another time";
   }
 
   function check(kind: string, previous: KubeObject, object: KubeObject): void {

@@ -95,10 +95,11 @@ export function workspaceRules(world: World, report: Report): Rule {
       ...(workspace === undefined ? {} : { workspace }),
     });
     for (const { ref, path } of run.spec.artifactInputs ?? []) {
-      const producer = ref.location.filesystem?.path.split("/")[1] ?? "";
+      // A called Workflow can return an artifact under another name. Its location keeps the original name.
+      const [, producer = "", ...rest] = ref.location.filesystem?.path.split("/") ?? [];
       const found = await pod.files.readFile(`${layout.workingDirectory}/${path}`, 10_000).catch(() => undefined);
       const text = found === undefined ? "nothing" : Buffer.from(found).toString();
-      if (text !== artifactContent(producer, ref.name))
+      if (text !== artifactContent(producer, rest.at(-1) ?? ""))
         report("inputs are in place when a Run starts", subject, `${path} is ${text}`);
     }
   }

@@ -1,6 +1,7 @@
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { AnyEventObject, AnyMachineSnapshot, AnyStateMachine } from "xstate";
+import { currentState } from "#machines/lib/substates.ts";
 import type { ChartData, ExplorerData, Location, RevisionData, Side } from "../data.ts";
 import { replay, routesFrom, send } from "../simulate.ts";
 import { Canvas } from "./canvas.tsx";
@@ -102,7 +103,7 @@ function Explorer({ name, revision, data, lifecycle }: ExplorerProps) {
     <main>
       <Canvas
         data={data}
-        current={String(snapshot.value)}
+        current={currentState(snapshot)}
         enabled={enabled}
         selected={selected}
         onActivate={activate}

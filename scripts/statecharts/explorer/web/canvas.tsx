@@ -1,7 +1,7 @@
 import { type ComponentChild, h } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { type CreateElement, drawDiagram } from "#machines/lib/diagram.ts";
-import { type ChartData, layoutKey } from "../data.ts";
+import { type ChartData, collapsibleStates, layoutKey } from "../data.ts";
 
 interface Props {
   readonly data: ChartData;
@@ -33,9 +33,7 @@ export function Canvas({ data, current, enabled, selected, onActivate, onSelect 
     event.preventDefault();
     zoomTo(zoom * 0.998 ** event.deltaY);
   };
-  const parents = chart.states
-    .filter(({ name, kind }) => kind === "parent" && name !== chart.name)
-    .map(({ name }) => name);
+  const parents = collapsibleStates(chart).map(({ name }) => name);
   const toggle = (name: string) =>
     setCollapsed(collapsed.includes(name) ? collapsed.filter((each) => each !== name) : [...collapsed, name]);
   const marks = (ids: readonly string[]) =>

@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import type { AnyEventObject, AnyMachineSnapshot } from "xstate";
 import type { NestedStatechart } from "#machines/lib/hierarchy.ts";
+import { currentState } from "#machines/lib/substates.ts";
 import { type Outcome, parseEvent } from "../simulate.ts";
 
 interface Props {
@@ -18,7 +19,7 @@ interface Props {
 
 /** Sends events to the real machine, and shows its state, its context and the events so far. */
 export function Simulator({ chart, snapshot, outcomes, options, routes, onSelect, onEvents }: Props) {
-  const current = chart.states.find(({ name }) => name === snapshot.value);
+  const current = chart.states.find(({ name }) => name === currentState(snapshot));
   const events = outcomes.map(({ event }) => event);
   const outgoing = chart.transitions.filter(({ from }) => from === current?.name || current?.parents.includes(from));
   return (
@@ -77,7 +78,7 @@ function summarize({ transitions }: NestedStatechart, { event, snapshot, taken, 
   const transition = transitions.find(({ flatIds }) => taken !== undefined && flatIds.includes(taken));
   if (transition === undefined) return `${event.type} is ignored`;
   const effects = transition.effects.length === 0 ? "" : `, emits ${transition.effects.join(", ")}`;
-  return `${event.type} ${transition.changesState ? "→" : "stays in"} ${snapshot.value}${effects}`;
+  return `${event.type} ${transition.changesState ? "→" : "stays in"} ${currentState(snapshot)}${effects}`;
 }
 
 /** Guards read the data in an event, so the user can choose any sample and edit it. */
