@@ -88,7 +88,7 @@ export function createRuntimePool(
 
   const wake = (key: string) => controller.enqueue(key);
   const identities = settings.cluster && createIdentityKeeper(deps, settings.cluster, wake);
-  const nodes = settings.cluster && watchNodes(deps, informers, wake);
+  const nodes = (settings.hasNodes ?? settings.cluster) ? watchNodes(deps, informers, wake) : undefined;
   const leaseOf = (pod: Pod) => informers.leases.get(keyOf(pod));
   informers.leases.onChange((old, next) => wakeByLabel(next ?? old));
   informers.runtimes.onChange((old, next) => {

@@ -36,6 +36,8 @@ export interface PoolSettings {
   readonly hasArchive?: boolean;
   /** Whether autoscaling keeps a Pod for the files of a failed job. An idle Pod of a local cluster costs little. */
   readonly keepsPodsForFailedJobs?: boolean;
+  /** Whether the API server has Node objects, which can be cordoned. Default: true if `cluster` is set. */
+  readonly hasNodes?: boolean;
   /** Absent for a local cluster. */
   readonly cluster?: ClusterSettings;
 }

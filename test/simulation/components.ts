@@ -2,12 +2,15 @@ import { type ControllerSettings, type Controllers, createControllers } from "#c
 import { createScheduler } from "#controllers/scheduler/index.ts";
 import { defaultPlugins } from "#controllers/scheduler/plugins.ts";
 import { createClient } from "#kube/client.ts";
+import type { Client } from "#kube/resource.ts";
 import { createNode } from "#local/node/node.ts";
 import { PodLogs } from "#local/node/pod-logs.ts";
 import { createReplicaSetController } from "#local/replicaset/index.ts";
 import type { Defect } from "./defects.ts";
 import type { Life } from "./life.ts";
+import type { Nodes } from "./nodes.ts";
 import { nodeMachine } from "./pod.ts";
+import { retentionSeconds } from "./rules/retention.ts";
 import { clusterRetentionSeconds } from "./sim-archive.ts";
 import { layout, type SimNode } from "./sim-node.ts";
 import type { World } from "./world.ts";
@@ -34,6 +37,7 @@ export class Components {
   readonly #defect: Defect;
   /** The TTL of a finished job's workspace. */
   readonly #workspaceTtlSeconds: number;
+  #nodes: Nodes | undefined;
   #controllers: Controllers | undefined;
   readonly #living = new Map<ComponentName, Life>();
 
@@ -43,6 +47,11 @@ export class Components {
     this.#node = node;
     this.#clusterUid = clusterUid;
     this.#defect = defect;
+  }
+
+  /** Adds nodes that can be drained, and the retention. Call it before the components start. */
+  enableMaintenance(nodes: Nodes): void {
+    this.#nodes = nodes;
   }
 
   /** Starts a component that is not running. */
@@ -73,11 +82,18 @@ export class Components {
     void this.#controllers?.stop();
   }
 
+  #connect(name: ComponentName, life: Life): Client {
+    const transport = this.#world.network.connect(life);
+    if (name === "node") return createClient(this.#nodes?.spreadPods(transport) ?? transport);
+    if (name !== "controllers") return createClient(transport);
+    const client = createClient(this.#defect.controllers?.(transport) ?? transport);
+    return this.#nodes?.serveTo(life, client) ?? client;
+  }
+
   async #begin(name: ComponentName, life: Life): Promise<void> {
     const world = this.#world;
-    const line = world.network.connect(life);
     const deps = {
-      client: createClient(name === "controllers" ? (this.#defect.controllers?.(line) ?? line) : line),
+      client: this.#connect(name, life),
       clock: life.clock,
       random: world.faults.dice(`random of ${life.name}`).random,
       logger: world.logger(life),
@@ -88,7 +104,13 @@ export class Components {
         return createScheduler({ ...deps, plugins: this.#defect.plugins ?? defaultPlugins }).start(signal);
       case "controllers": {
         const settings: ControllerSettings = {
-          pool: { image: "kruntimes:simulation", clusterUid: this.#clusterUid, sweepIntervalMs },
+          pool: {
+            image: "kruntimes:simulation",
+            clusterUid: this.#clusterUid,
+            sweepIntervalMs,
+            hasNodes: this.#nodes !== undefined,
+          },
+          retention: this.#nodes && { maxAgeSeconds: retentionSeconds },
           workflow: { workspaceTtlSeconds: this.#workspaceTtlSeconds },
           actions: { ttlSeconds: actionTtlSeconds },
           archive: { clusterRetentionSeconds },

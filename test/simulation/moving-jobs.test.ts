@@ -1,12 +1,15 @@
 /** Replaces the Pods of jobs and workspaces, with all components and the default timeouts in virtual time. */
 import { expect, test } from "vitest";
+import type { JobSpec } from "#api/kinds/job.ts";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { parseArchive } from "#api/workspace-archive.ts";
 import { pendingRestore, pendingSave } from "#api/workspace-save.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { only } from "#stores/streams.ts";
 import { oversizedJobs } from "#test/support/large-workflows.ts";
 import { cluster, gate, minute, read, write } from "./saving-cluster.ts";
+import { storeIn } from "./workloads/pools.ts";
 import { namespace } from "./world.ts";
 
 const newImage = { template: { spec: { containers: [{ name: "runtime", image: "bash:6" }] } } };

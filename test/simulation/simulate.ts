@@ -1,3 +1,4 @@
+import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { Components } from "./components.ts";
@@ -15,6 +16,7 @@ import { resultRules } from "./guarantees/results.ts";
 import { retryRules } from "./guarantees/retries.ts";
 import { timeoutRules } from "./guarantees/timeouts.ts";
 import { scheduledTimeRule, unreportedResults } from "./guarantees/unattended.ts";
+import { Nodes } from "./nodes.ts";
 import { actionRules } from "./rules/actions.ts";
 import { withArchiveRules } from "./rules/archive.ts";
 import { artifactRules } from "./rules/artifacts.ts";
@@ -27,6 +29,7 @@ import { functionRules, unsettledFunctions } from "./rules/functions.ts";
 import { historyRules } from "./rules/history.ts";
 import { phaseRules } from "./rules/phases.ts";
 import { restoreRules } from "./rules/restores.ts";
+import { retentionRule, retentionSeconds, unexpiredWork } from "./rules/retention.ts";
 import type { Rule } from "./rules/rule.ts";
 import { ScheduleRules } from "./rules/schedules.ts";
 import { shutdownRules } from "./rules/shutdown.ts";
@@ -38,8 +41,8 @@ import type { Trace } from "./trace.ts";
 import { useArchive } from "./workloads/archive.ts";
 import { BatchWorkload } from "./workloads/batches.ts";
 import { FunctionWorkload } from "./workloads/functions.ts";
+import { neglectGates, useSaving } from "./workloads/maintenance.ts";
 import { Operations } from "./workloads/operations.ts";
-import { useSaving } from "./workloads/pools.ts";
 import { useRunbooks } from "./workloads/runbooks.ts";
 import { useSchedules } from "./workloads/schedules.ts";
 import { Workload } from "./workloads/workload.ts";
@@ -57,7 +60,7 @@ export interface SimulationOptions {
   readonly defect?: Defect;
   /** Whether the Runtimes start with autoscaling. */
   readonly autoscaling?: boolean;
-  /** Whether the Runtimes that have a store save their workspaces, so that jobs move. */
+  /** Whether jobs move because of deleted Pods, drains and long gates, and the retention deletes finished work. */
   readonly saving?: boolean;
   /** Whether the users work with Functions instead of tasks and workflows. */
   readonly functions?: boolean;
@@ -104,7 +107,9 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   if (defect.faults !== undefined) world.faults.focusOn(defect.faults);
   const node = new SimNode(world, defect);
   const seen = new Map<string, number>();
-  const schedules = new ScheduleRules(world, world.report);
+  const count = (key: string) => void seen.set(key, (seen.get(key) ?? 0) + 1);
+  const elapse = (ms: number) => runUntil(world, world.clock.monotonic() + ms);
+  const schedules = new ScheduleRules(world, world.report, options.saving ? retentionSeconds : undefined);
   const idleness = idlenessRule(world, () => components.stopControllers());
   const rules = [
     phaseRules(world, world.report),
@@ -132,7 +137,8 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     discardedAttemptRules(world),
     decisionRules(world),
     concurrencyRules(world, () => node.pods.values()),
-    counter(seen),
+    ...(options.saving && !archive ? [retentionRule(world, () => count("deleted by the retention"))] : []),
+    counter(count),
   ];
   world.addRules(...(archive ? withArchiveRules(archive, world.report, rules, () => world.clock.now()) : rules));
   const system = await world.user.of(namespaces).get({ name: "kube-system" });
@@ -145,6 +151,8 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   );
   const operations = new Operations(world, hasPlainRuns ? deeds : 0);
 
+  const nodes = options.saving ? new Nodes(world) : undefined;
+  if (nodes) components.enableMaintenance(nodes);
   components.startAll();
   disturbances.start();
   await workload.begin(options.autoscaling ?? false);
@@ -152,7 +160,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   // No deliberate bug concerns schedules, which make a world several minutes longer.
   if (hasPlainRuns && options.defect === undefined) await useSchedules(world, "large");
   if (hasPlainRuns && options.defect === undefined) useRunbooks(world, "large");
-  if (options.saving) await useSaving(world);
+  if (nodes) await useSaving(world, nodes);
   if (archive) useArchive(world, archive);
   await runUntil(world, (options.seconds ?? defaultSeconds) * 1000);
   if (world.violations.length === 0) {
@@ -161,8 +169,9 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     disturbances.repair();
     components.startAll();
     await workload.end();
+    if (options.saving && hasPlainRuns) await neglectGates(world, "large", elapse);
     // Users resume such a run only after its time for cleanup would have expired.
-    if (hasPausedCleanup(world)) await runUntil(world, world.clock.monotonic() + cleanupMs);
+    if (hasPausedCleanup(world)) await elapse(cleanupMs);
     await operations.end();
     await settle(world, async () =>
       options.batches
@@ -172,15 +181,13 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
           : [
               ...schedules.unsettled(),
               ...unreportedResults(world),
+              ...(options.saving ? unexpiredWork(world) : []),
               ...(await unsettled(world, [...node.pods.values()])),
             ],
     );
   }
   if (world.violations.length === 0) {
-    await idleness.checkSettled(
-      (ms) => runUntil(world, world.clock.monotonic() + ms),
-      () => components.resync(),
-    );
+    await idleness.checkSettled(elapse, () => components.resync());
   }
   // End all processes, so that the trace is final.
   for (const life of [...world.lives]) life.end();
@@ -242,11 +249,13 @@ async function settle(world: World, findProblems: () => Promise<string[]>): Prom
 }
 
 /** Counts observed states, so that a test can check that the worlds are eventful enough. */
-function counter(seen: Map<string, number>): Rule {
-  const count = (key: string) => seen.set(key, (seen.get(key) ?? 0) + 1);
+function counter(count: (key: string) => void): Rule {
+  const saveOf = (status: unknown) => (status as PersistentWorkspaceStatus | undefined)?.save;
   const isRestored = (status: unknown) => Object.hasOwn(status ?? {}, "restoreTime");
   return {
     change({ object, previous }) {
+      const save = saveOf(object.status);
+      if (save?.archive && !saveOf(previous?.status)?.archive) count(`${object.kind} saved ${save.reason}`);
       if (isRestored(object.status) && !isRestored(previous?.status)) count(`${object.kind} restored`);
       const { phase, reason } = (object.status ?? {}) as { phase?: string; reason?: string };
       const before = (previous?.status ?? {}) as { phase?: string; reason?: string };

@@ -25,9 +25,11 @@ const isStoppedBySchedule = ({ metadata }: WorkflowRun) => metadata.annotations?
 export class ScheduleRules implements Rule {
   readonly #world: World;
   readonly #report: Report;
+  readonly #retentionSeconds: number;
   readonly #entries: Entry[] = [];
 
-  constructor(world: World, report: Report) {
+  constructor(world: World, report: Report, retentionSeconds = Infinity) {
+    this.#retentionSeconds = retentionSeconds;
     this.#world = world;
     this.#report = report;
     this.#checkPunctuality();
@@ -192,8 +194,13 @@ export class ScheduleRules implements Rule {
     if (!hasEnded(status?.phase)) return "a schedule deletes only runs that have ended";
     // With an archive, the cluster's retention also deletes runs.
     if (isStoppedBySchedule(run.object) || this.#world.archive !== undefined) return undefined;
-    const ttlSeconds = this.#world.lastVersion(workflows, entry.workflow)?.spec.ttlSecondsAfterFinished ?? Infinity;
-    if (this.#now + reactionMs >= (run.endedAt ?? 0) + ttlSeconds * 1000) return undefined;
+    const ttlSeconds =
+      this.#world.lastVersion(workflows, entry.workflow)?.spec.ttlSecondsAfterFinished ?? this.#retentionSeconds;
+    if (
+      this.#now + reactionMs >=
+      Math.min(run.endedAt ?? 0, Date.parse(status?.completionTime ?? "")) + ttlSeconds * 1000
+    )
+      return undefined;
     const newer = entry.runs.filter((each) => each !== run && each.time >= run.time && each.phases.has(status?.phase));
     const isExcess = entry.versions.some(({ schedule }) => newer.length >= historyLimit(schedule, status?.phase));
     return isExcess ? undefined : "an entry keeps as many runs as its history limits specify";

@@ -1,8 +1,7 @@
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { runtimes } from "#api/resources.ts";
-import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
-import type { World } from "../world.ts";
-import { Person } from "./person.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
+import type { Person } from "./person.ts";
 
 /** The pools of the simulation: two that share an artifact store, and one without. */
 export const pools = {
@@ -45,20 +44,6 @@ export async function createPool(person: Person, name: PoolName, autoscaling = f
     autoscaling: { maxReplicas: dice.int(3, 5), spareSlots: dice.pick([0, 0, 1]), idleTimeout: `${dice.int(1, 8)}s` },
   };
   await person.create(runtimes, { metadata: { name }, spec: { ...spec, ...scaled } });
-}
-
-/** Turns on saving, and keeps deleting Pods with notice. */
-export async function useSaving(world: World): Promise<void> {
-  const person = new Person(world, "maintenance");
-  for (const name of poolNames.filter((name) => pools[name].store))
-    await person.patch(runtimes, name, { spec: { saveWorkspaces: true } });
-  function deletePod(): void {
-    if (!world.faults.active) return;
-    const pod = person.any(pods, ({ metadata }) => metadata.deletionTimestamp === undefined);
-    if (pod !== undefined) void person.delete(pods, pod.metadata.name);
-    world.clock.after(person.dice.withMean(8000), deletePod);
-  }
-  deletePod();
 }
 
 /** Changes the number of Pods, possibly to zero. */

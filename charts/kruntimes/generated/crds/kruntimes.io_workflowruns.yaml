@@ -1437,11 +1437,11 @@ spec:
                         format: int64
                         minimum: 0
                       stopTime:
-                        description: Time at which the job was asked to stop, plus the duration of later suspensions. Cleanup steps have five minutes from this time, plus their timeouts.
+                        description: Time at which the job was asked to stop, plus the duration of later pauses. Cleanup steps have five minutes from this time, plus their timeouts.
                         type: string
                         format: date-time
                       pauseTime:
-                        description: Time since which a suspension has paused the time for cleanup.
+                        description: Time since which a suspension or a move to another Pod has paused the time for cleanup.
                         type: string
                         format: date-time
                       completionTime:

@@ -1,0 +1,66 @@
+import type { KubeObject } from "#api/meta.ts";
+import { nodes, type Pod } from "#kube/builtin.ts";
+import { createClient } from "#kube/client.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
+import type { Client, ResourceType } from "#kube/resource.ts";
+import { TinyApi } from "#kube/testing/tiny-api.ts";
+import type { ApiRequest, Transport } from "#kube/transport.ts";
+import { nodeName } from "#local/node/node.ts";
+import type { Life } from "./life.ts";
+import type { World } from "./world.ts";
+
+const podsPerNode = 2;
+
+/** The Node objects of a world, which the embedded API server does not serve. A cordoned node gets no more Pods. */
+export class Nodes {
+  readonly #api = new TinyApi();
+  readonly #world: World;
+  readonly #client: Client;
+  readonly #cordoned = new Set<string>();
+  #bindings = 0;
+
+  constructor(world: World) {
+    this.#world = world;
+    this.#client = createClient(memoryTransport(this.#api, world.clock));
+  }
+
+  /** Lets a process read the Nodes. */
+  serveTo(life: Life, client: Client): Client {
+    const transport = memoryTransport(this.#api, life.clock);
+    life.onEnd(() => void transport.close());
+    const nodeClient = createClient(transport);
+    const of = <T extends KubeObject>(type: ResourceType<T>) =>
+      (type.kind === nodes.kind ? nodeClient : client).of(type);
+    return { ...client, of };
+  }
+
+  /** Spreads the Pods that the local node binds to itself over several nodes. */
+  spreadPods(transport: Transport): Transport {
+    const request = <T>(original: ApiRequest) => {
+      const pod = original.body as Partial<Pod> | undefined;
+      if (pod?.spec?.nodeName !== nodeName) return transport.request<T>(original);
+      return transport.request<T>({ ...original, body: { ...pod, spec: { ...pod.spec, nodeName: this.#nextNode() } } });
+    };
+    return { ...transport, request };
+  }
+
+  #nextNode(): string {
+    const name = `node-${Math.floor(this.#bindings++ / podsPerNode)}`;
+    return this.#cordoned.has(name) ? this.#nextNode() : name;
+  }
+
+  /** Returns false if the node is already cordoned. Only cordoned nodes need an object. */
+  async cordon(name: string): Promise<boolean> {
+    if (this.#cordoned.has(name)) return false;
+    this.#cordoned.add(name);
+    this.#world.trace.add(`${name} is cordoned`);
+    await this.#client.of(nodes).create({ metadata: { name }, spec: { unschedulable: true } });
+    return true;
+  }
+
+  async uncordon(name: string): Promise<void> {
+    this.#world.trace.add(`${name} is uncordoned`);
+    await this.#client.of(nodes).delete({ name });
+    this.#cordoned.delete(name);
+  }
+}
