@@ -1,4 +1,5 @@
 /** Moves jobs with real programs and files. `test/simulation/moving-jobs.test.ts` covers the timeouts and the failures. */
+import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
@@ -79,4 +80,22 @@ test("krt restores only a workspace that is saved", async () => {
   expect((await cluster.get(persistentWorkspaces, "new")).spec.cleanupPolicy).toBe("Retain");
   await cluster.create(runs, bashRun("read", "grep kept file", { workspace: { name: "new" } }));
   expect((await cluster.finished("read")).status?.phase).toBe("Succeeded");
+});
+
+test("a step that outlasts a drain is not repeated without its server, but its cleanup gets the files", async () => {
+  await cluster.create(runtimes, bashRuntime({ saveWorkspaces: true, drain: { timeout: "0s" } }, "brief"));
+  const started = `${cluster.directory}/started`;
+  const steps = [
+    { name: "serve", run: "sleep 600 > /dev/null 2>&1 &" },
+    { name: "long", run: `echo once >> log; touch ${started}; sleep 600`, retry: { attempts: 2 } },
+    { name: "clean", if: "always()", run: "echo once | cmp - log" },
+  ];
+  await cluster.create(workflowRuns, workflowRun("outlasting", { build: { "runs-on": "brief", steps } }));
+  await expect.poll(() => existsSync(started), { timeout: 60_000 }).toBe(true);
+  for (const { metadata } of await cluster.pods("brief")) await cluster.client.of(pods).delete(metadata);
+  expect((await cluster.workflowFinished("outlasting")).status?.jobs?.build?.steps).toMatchObject([
+    { phase: "Succeeded" },
+    { phase: "Failed", reason: "PodDeleted", message: expect.stringContaining("background processes") },
+    { phase: "Succeeded" },
+  ]);
 });

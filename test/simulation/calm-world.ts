@@ -20,7 +20,8 @@ export async function calmWorld(
   world.addRules(autoscalingRules(world, world.report));
   await world.user.of(namespaces).create({ metadata: { name: namespace } });
   const node = new SimNode(world, {}, podStartMs);
-  new Components(world, node, "cluster", {}, workspaceTtlSeconds).startAll();
+  const components = new Components(world, node, "cluster", {}, workspaceTtlSeconds);
+  components.startAll();
   await world.user.of(runtimes).create({
     metadata: { name: "bash", namespace },
     spec: { template: { spec: { containers: [{ name: "runtime", image: "bash:5" }] } }, ...spec },
@@ -29,6 +30,7 @@ export async function calmWorld(
   return {
     world,
     node,
+    components,
     /** @throws Error if a rule is violated */
     async elapse(ms: number): Promise<void> {
       await runUntil(world, world.clock.monotonic() + ms);

@@ -77,6 +77,25 @@ test("busy workspaces are saved in the order of their sizes, and other Runs get 
   expect(calm.world.object(runs, "run-1")?.status?.phase).toBe("Succeeded");
 });
 
+test("a step whose workspace is too large to save gets the whole drain", async () => {
+  using calm = await cluster();
+  calm.node.bytesOf = () => 11 * gib;
+  await calm.start([{ name: "build", run: `sim lasts ${4 * minute}` }]);
+  await calm.deletePods();
+  expect(await calm.ended()).toMatchObject({ phase: "Succeeded" });
+});
+
+test("a task is stopped at the drain timeout while the agent waits for the controller to request a save", async () => {
+  using calm = await cluster({ drain: { timeout: "5s" } });
+  await startBusy(calm, "data");
+  calm.components.stopControllers();
+  await calm.elapse(1000);
+  await calm.deletePods();
+  await calm.elapse(10_000);
+  expect(calm.world.object(persistentWorkspaces, "data")?.status?.save).toBeUndefined();
+  expect(calm.world.object(runs, "data")?.status).toMatchObject({ phase: "Failed", reason: "PodDeleted" });
+});
+
 test.each(["save", "restore"])("a %s that the store rejects is reported and retried", async (transfer) => {
   using calm = await cluster({ drain: { timeout: "5s" } });
   await calm.start([write, gate, read]);

@@ -142,7 +142,8 @@ export class AttemptRunner {
   }
 
   /** Stops the attempt because its Pod is being deleted. An attempt that is not active ignores this. */
-  interrupt(interruption: Interruption, graceMs: number): void {
+  interrupt(interruption: Interruption, { graceMs, isFinal }: { graceMs: number; isFinal: boolean }): void {
+    this.#attempt.forbidsRetry ||= isFinal;
     this.#graceMs = graceMs;
     this.#send({ type: "INTERRUPT", ...interruption });
   }

@@ -71,7 +71,8 @@ async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: 
     attempt,
     (now) => {
       const { usage } = attempt;
-      const retry = retryOf(attempt.run.spec, attempt.run.metadata);
+      const policy = retryOf(attempt.run.spec, attempt.run.metadata);
+      const retry = attempt.forbidsRetry ? { ...policy, maxAttempts: 1, atMostOnce: true as const } : policy;
       const event = { ...outcomeEvent(outcome, retry, now), ...(usage && { usage }) };
       return event.type === "SUCCEED" && attempt.chunk ? { ...event, chunk: attempt.chunk } : event;
     },

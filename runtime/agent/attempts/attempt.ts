@@ -29,6 +29,8 @@ export class Attempt {
   /** The executor's boot ID from before the claim. */
   bootId = "";
   number: number;
+  /** Whether a failure ends the Run, regardless of its retry policy. */
+  forbidsRetry = false;
   layout: RunLayout;
   /** Set when a chunk of a Batch has run to its end. It is written together with the success of the Run. */
   chunk: ChunkReport | undefined;

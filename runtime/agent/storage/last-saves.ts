@@ -1,3 +1,4 @@
+import { savesWithoutRuntime } from "#api/workspace-save.ts";
 import { workspaceLayout } from "#files/layout.ts";
 import { pods } from "#kube/builtin.ts";
 import { isEvicted } from "#kube/pod-disruption.ts";
@@ -26,12 +27,13 @@ export class LastSaves {
   readonly #runners: ReadonlyMap<string, AttemptRunner>;
   readonly #start: number;
   readonly #sizes = new Map<string, WorkspaceSize>();
-  /** Workspaces with background processes. Their saves would fail, so stopping their Runs early gains nothing. */
-  readonly #immovable = new Set<string>();
+  /** The workspaces of active Runs that have background processes. */
+  #withProcesses: ReadonlySet<string> = new Set();
   readonly #interrupted = new Set<AttemptRunner>();
   /** Undefined until the deletion is confirmed. A local cluster also stops its agents without deleting their Pods. */
   #podEnd: number | undefined;
   #reason: Interruption["reason"] = "PodDeleted";
+  #podSavesWorkspaces = false;
 
   constructor(deps: AgentDeps, transfers: WorkspaceTransfers, runners: ReadonlyMap<string, AttemptRunner>) {
     this.#deps = deps;
@@ -55,12 +57,16 @@ export class LastSaves {
     void this.#transfers.drained(signal).then(() => {
       isSaved = true;
     });
-    void this.#repeat(() => this.#measure(signal), measureIntervalMs, signal);
-    const podWasRead = Promise.withResolvers<void>();
-    void this.#repeat(() => this.#readPod(signal).finally(podWasRead.resolve), podIntervalMs, signal);
-    await Promise.race([podWasRead.promise, sleep(clock, podIntervalMs, signal)]);
+    void this.#repeat(() => this.#measure(), measureIntervalMs, signal);
+    const firstReads = Promise.all([
+      this.#repeat(() => this.#readPod(signal), podIntervalMs, signal),
+      this.#repeat(() => this.#findProcesses(signal), measureIntervalMs, signal),
+    ]);
+    await Promise.race([firstReads, sleep(clock, podIntervalMs, signal)]);
     while (!signal.aborted) {
-      this.#interruptDueRuns(drainEnd);
+      // The drain also waits for a save that the controller has yet to request.
+      const awaitsSave = this.#transfers.pendingSaves().length > 0 || (this.#podSavesWorkspaces && !isSaved);
+      if (awaitsSave) this.#interruptDueRuns(drainEnd);
       const isStopping = this.#runners.values().some((runner) => this.#interrupted.has(runner));
       const end = isSaved && !isStopping ? drainEnd : Math.max(drainEnd, (this.#podEnd ?? 0) - shutdownMs);
       if (clock.now() >= end) return;
@@ -70,22 +76,32 @@ export class LastSaves {
 
   /** The executor stops no task while the drain waits for a save, so this also stops the tasks without a workspace. */
   #interruptDueRuns(drainEnd: number): void {
-    const { clock, self, gracePeriodMs = killGraceMs } = this.#deps;
+    const { clock, gracePeriodMs = killGraceMs } = this.#deps;
     const podEnd = this.#podEnd;
-    const pending = this.#transfers.pendingSaves();
-    if (podEnd === undefined || pending.length === 0) return;
-    const movable = pending.filter((name) => !this.#immovable.has(name));
-    const starts = latestStarts(new Map(movable.map((name) => [name, this.#sizes.get(name) ?? empty])), podEnd);
+    if (podEnd === undefined) return;
+    const sizes = new Map(this.#transfers.pendingSaves().map((name) => [name, this.#sizes.get(name) ?? empty]));
+    const starts = latestStarts(sizes, podEnd);
     for (const runner of this.#runners.values()) {
-      const saveStart = starts.get(runner.workspace ?? "");
-      const run = { graceMs: gracePeriodMs, isRunningTask: runner.isRunningTask };
+      const { workspace = "", isRunningTask } = runner;
+      // Only the failure of a running task allows a save without the processes, so stopping other Runs gains nothing.
+      if (this.#withProcesses.has(workspace) && !isRunningTask) continue;
+      const saveStart = starts.get(workspace);
+      const run = { graceMs: gracePeriodMs, isRunningTask };
       const graceMs = graceIfDue(run, { now: clock.now(), drainEnd, podEnd, saveStart });
-      if (graceMs === undefined) continue;
-      const when = saveStart === undefined ? "at the drain timeout" : `in time to save workspace ${runner.workspace}`;
-      const message = `Pod ${self.pod} is being deleted, so the attempt was stopped ${when}`;
-      runner.interrupt({ reason: this.#reason, message }, graceMs);
-      this.#interrupted.add(runner);
+      if (graceMs !== undefined) this.#interrupt(runner, graceMs, saveStart !== undefined);
     }
+  }
+
+  /** A task may depend on background processes, so it is not retried without them. Its cleanup still gets the files. */
+  #interrupt(runner: AttemptRunner, graceMs: number, isForSave: boolean): void {
+    const { workspace = "" } = runner;
+    const isFinal = this.#withProcesses.has(workspace);
+    if (isFinal) this.#transfers.saveWithoutProcesses(workspace);
+    const when = isForSave ? `in time to save workspace ${workspace}` : "at the drain timeout";
+    const note = isFinal ? "; it cannot be retried on another Pod, because background processes do not move" : "";
+    const message = `Pod ${this.#deps.self.pod} is being deleted, so the attempt was stopped ${when}${note}`;
+    runner.interrupt({ reason: this.#reason, message }, { graceMs, isFinal });
+    this.#interrupted.add(runner);
   }
 
   async #readPod(signal: AbortSignal): Promise<void> {
@@ -93,12 +109,13 @@ export class LastSaves {
     const pod = await client.of(pods).get({ namespace: self.namespace, name: self.pod }, signal);
     const { deletionTimestamp, deletionGracePeriodSeconds: graceSeconds = Number.POSITIVE_INFINITY } = pod.metadata;
     if (isEvicted(pod)) this.#reason = "PodEvicted";
+    this.#podSavesWorkspaces = savesWithoutRuntime(pod);
     const end = parseTime(deletionTimestamp);
     // The timestamp is too late if this node's clock lags behind the API server's clock.
     if (end !== undefined) this.#podEnd = Math.min(end, this.#start + graceSeconds * 1000);
   }
 
-  async #measure(signal: AbortSignal): Promise<void> {
+  async #measure(): Promise<void> {
     const { files, directorySize } = this.#deps;
     if (this.#runners.size === 0) return;
     for (const name of this.#transfers.pendingSaves()) {
@@ -106,16 +123,22 @@ export class LastSaves {
       const work = (await directorySize?.(directory)) ?? empty;
       const home = (await directorySize?.(reserved)) ?? empty;
       this.#sizes.set(name, { bytes: work.bytes + home.bytes, entries: work.entries + home.entries });
-      if (await hasProcesses(this.#deps, name, signal)) this.#immovable.add(name);
-      else this.#immovable.delete(name);
     }
   }
 
+  async #findProcesses(signal: AbortSignal): Promise<void> {
+    const found = new Set<string>();
+    for (const name of new Set(this.#runners.values().map(({ workspace }) => workspace))) {
+      if (name !== undefined && (await hasProcesses(this.#deps, name, signal))) found.add(name);
+    }
+    this.#withProcesses = found;
+  }
+
+  /** Resolves after the first call of `work`, and repeats the call until `signal` is aborted. */
   async #repeat(work: () => Promise<void>, intervalMs: number, signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#deps;
-    while (!signal.aborted) {
-      await work().catch((error: unknown) => logger.debug("could not plan the last saves; retrying", { error }));
-      await sleep(clock, intervalMs, signal);
-    }
+    if (signal.aborted) return;
+    await work().catch((error: unknown) => logger.debug("could not plan the last saves; retrying", { error }));
+    void sleep(clock, intervalMs, signal).then(() => this.#repeat(work, intervalMs, signal));
   }
 }

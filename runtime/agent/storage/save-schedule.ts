@@ -1,4 +1,5 @@
 /** Determines how long the Runs of a terminating Pod can continue without endangering the saves of their workspaces. */
+import { snapshotLimits } from "#runtime/snapshots/format.ts";
 import { killGraceMs } from "../deps.ts";
 
 export interface WorkspaceSize {
@@ -15,14 +16,22 @@ const marginMs = 15_000;
 
 const durationOf = ({ bytes, entries }: WorkspaceSize): number => bytes / bytesPerMs + entries / entriesPerMs;
 
+/** On disk, each entry can take one block more than its data. */
+const blockBytes = 4096;
+
+const isTooLarge = ({ bytes, entries }: WorkspaceSize): boolean =>
+  entries > snapshotLimits.entries || bytes - entries * blockBytes > snapshotLimits.bytes;
+
 /**
  * Returns the latest start of each workspace's save. The saves share a disk and a network, so their durations add up.
- * The largest save comes first, so that it takes no time away from the Runs of a small workspace.
+ * The largest save comes first, so that it takes no time away from the Runs of a small workspace. A workspace that
+ * is too large to save is omitted, because stopping its Runs early would gain nothing.
  */
 export function latestStarts(sizes: ReadonlyMap<string, WorkspaceSize>, podEnd: number): Map<string, number> {
   const starts = new Map<string, number>();
   let start = podEnd - marginMs;
   for (const [name, size] of [...sizes].sort(([, a], [, b]) => durationOf(a) - durationOf(b))) {
+    if (isTooLarge(size)) continue;
     start -= durationOf(size);
     starts.set(name, start);
   }

@@ -18,6 +18,7 @@ import { isNotFound } from "#kube/transport.ts";
 import { only } from "#stores/streams.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { retryTransient } from "../retry.ts";
+import { endBackground } from "../sharing/background.ts";
 import { restoreFiles, saveFiles, type TransferContext } from "./save-restore.ts";
 import type { WorkspaceView } from "./workspaces.ts";
 
@@ -42,6 +43,7 @@ export class WorkspaceTransfers {
   readonly #life: AbortSignal;
   /** By workspace name. An entry remains until the watch shows its report, so that the transfer is not repeated. */
   readonly #transfers = new Map<string, Transfer>();
+  readonly #withoutProcesses = new Set<string>();
   #isAnnouncing = false;
 
   constructor(context: TransferContext, view: WorkspaceView, life: AbortSignal) {
@@ -87,6 +89,11 @@ export class WorkspaceTransfers {
     return [...this.#view.values()].filter((one) => this.#isSaving(one)).map(({ metadata }) => metadata.name);
   }
 
+  /** Makes the workspace's save stop its background processes, which would otherwise prevent that save. */
+  saveWithoutProcesses(name: string): void {
+    this.#withoutProcesses.add(name);
+  }
+
   /** Resolves when a terminating Pod has nothing left to save. */
   async drained(signal: AbortSignal): Promise<void> {
     const expectsRequests = this.#some(isUndecided) && (await this.#savesOnDeletion(signal));
@@ -128,7 +135,10 @@ export class WorkspaceTransfers {
 
   async #perform(workspace: PersistentWorkspace, request: string, signal: AbortSignal): Promise<void> {
     const { deps } = this.#context;
-    const context = { ...this.#context, onRetry: this.#errorReporter(workspace.metadata.name, request) };
+    const { name } = workspace.metadata;
+    // The save reports any process that remains.
+    if (this.#withoutProcesses.has(name)) await endBackground(deps, name).catch(() => {});
+    const context = { ...this.#context, onRetry: this.#errorReporter(name, request) };
     const work = this.#isSaving(workspace)
       ? saveFiles(context, workspace, request, signal).then((archive) => ({ request, archive }))
       : restoreFiles(context, workspace, signal).then(() => ({ request }));
