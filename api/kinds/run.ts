@@ -437,7 +437,10 @@ export const RunStatus = Type.Object(
       }),
     ),
     artifactRefs: Type.Optional(
-      AtomicList(ArtifactRef, { description: "Artifacts that the Run stored.", maxItems: 32 }),
+      AtomicList(ArtifactRef, {
+        description: "Artifacts that the last attempt stored, whether or not it succeeded.",
+        maxItems: 32,
+      }),
     ),
     usage: Type.Optional(RunUsage),
     chunk: Type.Optional(ChunkReport),

@@ -120,6 +120,15 @@ const ArtifactStore = Type.Object(
         { description: "Stores artifacts in an S3 bucket." },
       ),
     ),
+    maxArtifactBytes: Type.Optional(
+      Type.Integer({
+        description:
+          "Maximum number of bytes in one artifact, up to 128 GiB. A directory is measured compressed. The artifacts of one Run, and an unpacked directory, can have twice this size or 10 GiB, whichever is more. Defaults to 4 GiB.",
+        minimum: 1,
+        maximum: 128 * 1024 ** 3,
+        format: "int64",
+      }),
+    ),
     cacheBudgetBytes: Type.Optional(
       Type.Integer({
         description:

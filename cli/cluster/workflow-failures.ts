@@ -1,4 +1,4 @@
-import { isFromArchive } from "#api/archive-api.ts";
+import { isFromArchive, lookupName } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { fromStart } from "#sdk/logs/logs.ts";
@@ -6,10 +6,13 @@ import { printable } from "#sdk/text.ts";
 import { failuresOf, hasFailed } from "#sdk/workflows/failures.ts";
 import type { WholeRun } from "#sdk/workflows/watch-run.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { listOf } from "#workflows/field-error.ts";
 import { batchOfFailure, readErrorLines } from "../batches/errors.ts";
 import { Tails } from "../progress/tails.ts";
 import { workflowFailureLines } from "../summary/failures.ts";
 import type { ClusterContext } from "./context.ts";
+import { readFailedStepArtifacts } from "./failed-step-artifacts.ts";
+import { longName } from "./find-artifacts.ts";
 import { readLog } from "./run-logs.ts";
 
 /** The maximum number of failed steps whose logs are read. The other failures show the message in their status. */
@@ -45,8 +48,18 @@ export async function readFailureLines({ run, used }: WholeRun, cluster: Cluster
   const itemLines = await Promise.all(ofItems);
   return [
     ...failures.flatMap((failure, at) => [...workflowFailureLines(failure, tails), ...(itemLines[at] ?? [])]),
+    ...(failures.length === 0 ? [] : await downloadAdvice({ run, used }, cluster)),
     ...failedItemsAdvice(run, cluster),
   ];
+}
+
+/** Offers the files of failed steps. An error here must not hide the failures themselves. */
+async function downloadAdvice({ run, used }: WholeRun, { client, env, namespace }: ClusterContext): Promise<string[]> {
+  const entries = await readFailedStepArtifacts(client, run, used).catch(() => []);
+  if (entries.length === 0) return [];
+  const command = `${env.invokedAs} artifact download ${lookupName(run)} NAME -n ${namespace}`;
+  const names = listOf(entries.map(longName), 5);
+  return [printable(`Files of failed steps: ${names}. To download one, use \`${command}\`.`)];
 }
 
 /** A plain Retry runs all items again. An archived run has no Batch to continue, and a called run cannot be retried. */

@@ -26,7 +26,7 @@ export const addArtifact: AddCommand = (parent, env, end) => {
   const list = artifact
     .command("list")
     .alias("ls")
-    .description("Lists the artifacts of a Run or a WorkflowRun.")
+    .description("Lists the artifacts of a Run or a WorkflowRun. Those of a failed step are named JOB/STEP/ARTIFACT.")
     .argument("<NAME>", "name of a Run or a WorkflowRun")
     .option("-o, --output <format>", "output format: json or name (default: a table)")
     .action(async (name: string, flags: ListFlags) => {
@@ -42,7 +42,7 @@ export const addArtifact: AddCommand = (parent, env, end) => {
       "Downloads an artifact through one of the Runtime's Pods, and verifies its size and digest. An interrupted download resumes where it stopped.",
     )
     .argument("<NAME>", "name of a Run or a WorkflowRun")
-    .argument("<ARTIFACT>", "name of the artifact, or JOB/ARTIFACT")
+    .argument("<ARTIFACT>", "name of the artifact, JOB/ARTIFACT, or JOB/STEP/ARTIFACT for a failed step")
     .option("--to <file>", "destination file (default: the artifact's name, with .tar.gz appended for a directory)")
     .option("--overwrite", "replace the file if it already exists")
     .action(async (name: string, artifactName: string, flags: DownloadFlags) => {
@@ -64,7 +64,7 @@ async function listArtifacts(name: string, format: string | undefined, cluster: 
       format,
       out,
       `${JSON.stringify(
-        entries.map(({ job, ref }) => ({ ...(job && { job }), ...ref })),
+        entries.map(({ job, failedStep, ref }) => ({ job, failedStep, ...ref })),
         undefined,
         2,
       )}\n`,

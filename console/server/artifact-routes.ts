@@ -1,6 +1,9 @@
 import { PassThrough } from "node:stream";
+import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
+import { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { orNothing } from "#kube/or-nothing.ts";
 import type { Cancel, Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
@@ -27,6 +30,23 @@ export function addArtifactRoutes(
   callerOf: CallerOf,
   { clock, random, limits }: { readonly clock: Clock; readonly random: Random; readonly limits: UserLimits },
 ): void {
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/run-artifacts/:namespace/:name",
+      operationId: "listRunArtifacts",
+      summary: "Lists the artifacts of a Run",
+      responses: { 200: { description: "The references. A deleted Run has none.", schema: Type.Array(ArtifactRef) } },
+    },
+    async (request) => {
+      const { client } = await callerOf(request);
+      const { namespace, name } = request.params;
+      const run = await orNothing(client.of(runs).get({ namespace, name }));
+      return run?.status?.artifactRefs ?? [];
+    },
+  );
+
   addRoute(
     app,
     {

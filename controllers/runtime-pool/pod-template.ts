@@ -134,6 +134,7 @@ const mount = (name: string, mountPath: string, readOnly?: true): VolumeMount =>
 function agent(runtime: Runtime, settings: PoolSettings): Container {
   const { cluster } = settings;
   const store = storeAccess(runtime.spec.artifactStore);
+  const maxArtifactBytes = runtime.spec.artifactStore?.maxArtifactBytes;
   const cacheBudget = runtime.spec.artifactStore?.cacheBudgetBytes;
   const installation = cluster?.installation;
   const listed = references(runtime.spec);
@@ -158,6 +159,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
             ...previousClustersArgs(settings.previousClusters),
             ...(settings.hasArchive ? ["--archive=true"] : []),
             `--artifact-port=${podPorts.artifacts}`,
+            ...(maxArtifactBytes === undefined ? [] : [`--max-artifact-bytes=${maxArtifactBytes}`]),
             ...(cacheBudget === undefined ? [] : [`--cache-budget=${cacheBudget}`]),
             ...(settings.sweepIntervalMs === undefined ? [] : [`--sweep-interval=${settings.sweepIntervalMs}ms`]),
           ]),

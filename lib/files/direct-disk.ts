@@ -128,3 +128,9 @@ export const directDisk: Disk = {
     }
   },
 };
+
+/** Returns the free space of a directory's volume, or undefined if it reports no size, as some FUSE volumes do. */
+export async function freeBytesOf(directory: string): Promise<number | undefined> {
+  const volume = await statfs(directory).catch(() => undefined);
+  return volume?.blocks ? volume.bavail * volume.bsize : undefined;
+}

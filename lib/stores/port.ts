@@ -85,8 +85,9 @@ export interface ArtifactTarget {
 }
 
 export interface PutOptions {
-  /** Specify the lowest known bound, because an upload that may exceed 48 GiB needs more memory. */
   readonly maxBytes: number;
+  /** The size, if it is known. A store uses it to check its free space, or to choose the size of the parts. */
+  readonly expectedBytes?: number | undefined;
   /** Aborting ends the upload with the signal's reason and leaves nothing behind. */
   readonly signal?: AbortSignal;
   /** Called periodically while the store finishes an upload whose bytes it has already read. */

@@ -6,6 +6,7 @@ import {
   exitOutcome,
   failure,
   success,
+  withArtifacts,
   withOutputs,
   withoutOutputs,
 } from "./outcome.ts";
@@ -40,10 +41,19 @@ export const failToCollect: Update<"FAILED"> = (_, event) => ({
   outcome: { ...failure(event), exitCode: 0, ...(event.outputs && { outputs: event.outputs }) },
 });
 export const failToUpload: Update<"FAILED"> = ({ outputs = {} }, event) => ({
-  outcome: withOutputs({ ...failure(event), exitCode: 0 }, outputs),
+  outcome: withArtifacts({ ...failure(event), exitCode: 0, outputs }, event.artifactRefs),
 });
 
 export const salvage: Update<"COLLECTED"> = ({ outcome }, { outputs }) => ({ outcome: withOutputs(outcome, outputs) });
 export const failToSalvage: Update<"FAILED"> = ({ outcome }, { message }) => ({
   outcome: withoutOutputs(outcome, message),
+});
+export const salvageArtifacts: Update<"UPLOADED"> = ({ outcome }, { artifactRefs }) => ({
+  outcome: withArtifacts(outcome, artifactRefs),
+});
+export const failToSalvageArtifacts: Update<"FAILED"> = ({ outcome }, { artifactRefs, message }) => ({
+  outcome: withArtifacts(outcome, artifactRefs, message),
+});
+export const stopSalvagingArtifacts: Update<"CANCEL" | "INTERRUPT"> = ({ outcome }, { message }) => ({
+  outcome: withArtifacts(outcome, [], message),
 });

@@ -34,7 +34,13 @@ export type AttemptEvent =
   | { type: "COLLECTED"; outputs: Record<string, string>; artifacts: number }
   | { type: "UPLOADED"; artifactRefs: ArtifactRef[] }
   /** The current effect failed, or the executor lost track of the attempt (AttemptLost). */
-  | { type: "FAILED"; reason: RunFailureReason; message: string; outputs?: Record<string, string> }
+  | {
+      type: "FAILED";
+      reason: RunFailureReason;
+      message: string;
+      outputs?: Record<string, string>;
+      artifactRefs?: ArtifactRef[];
+    }
   /** startTime + spec.timeout has passed. */
   | { type: "TIMEOUT"; message: string }
   /** The Pod is being deleted, and needs its remaining time to save workspaces. */

@@ -85,10 +85,17 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       { type: "TIMEOUT", message: "m" },
       { type: "GONE" },
       { type: "COLLECTED", outputs: { a: "b" }, artifacts: 1 },
+      { type: "UPLOADED", artifactRefs: [] },
     ],
-    want: [...active, "Killing kill", "Salvaging collect", 'Reporting report Failed m {"a":"b"}'],
+    want: [
+      ...active,
+      "Killing kill",
+      "Salvaging collect",
+      "SalvagingArtifacts upload",
+      'Reporting report Failed m {"a":"b"}',
+    ],
   },
-  "of a program that failed the outputs are read, and the artifacts left": {
+  "a failed program keeps its outputs and its exit code, even if its artifacts cannot be stored": {
     events: [
       ...begun,
       { type: "STARTED" },
@@ -96,6 +103,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       { type: "TIMEOUT", message: "m" },
       { type: "CANCEL", message: "m" },
       { type: "COLLECTED", outputs: { a: "b" }, artifacts: 1 },
+      { type: "FAILED", reason: "ArtifactInvalid", message: "too large" },
     ],
     want: [
       ...active,
@@ -103,7 +111,8 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       "Salvaging collect",
       "Salvaging",
       "Salvaging",
-      'Reporting report Failed exit code 3 {"a":"b"}',
+      "SalvagingArtifacts upload",
+      'Reporting report Failed exit code 3; not all artifacts were stored: too large {"a":"b"}',
     ],
   },
   "unreadable outputs do not replace the reason of an earlier failure": {

@@ -7,7 +7,7 @@ import type { MachineTypes } from "../lib/meta.ts";
 import { remember } from "../lib/write.ts";
 import * as updates from "./context.ts";
 import type { AttemptEffect, AttemptEvent } from "./events.ts";
-import { noOutcome, wasInterrupted } from "./outcome.ts";
+import { needsUpload, noOutcome, wasInterrupted } from "./outcome.ts";
 
 export type { AttemptEffect, AttemptEvent };
 
@@ -36,6 +36,9 @@ const base = setup({
     hasArtifacts: (_, { artifacts }: { artifacts: number }) => artifacts > 0,
     /** The outcome to report is that the program was killed while it was running. */
     wasInterrupted: ({ context }) => wasInterrupted(context.outcome),
+    /** The program failed or timed out, and there is at least one artifact to store. */
+    failedWithArtifacts: ({ context }, { artifacts }: { artifacts: number }) =>
+      needsUpload(context.outcome) && artifacts > 0,
     /** There is an outcome to report. */
     hasOutcome: ({ context }) => context.outcome !== undefined,
   },
@@ -340,14 +343,23 @@ const statechart = base.createStateConfig({
     },
     Salvaging: {
       description:
-        "The attempt did not succeed, and its processes have exited. The agent is reading its outputs. Artifacts are stored only for successful attempts.",
+        "The attempt did not succeed, and its processes have exited. The agent is reading its outputs and listing its artifacts.",
       on: {
-        COLLECTED: {
-          target: "Reporting",
-          actions: [remember(updates.salvage), "report"],
-          description: "The agent has read the outputs.",
-          meta: { writer: "agent" },
-        },
+        COLLECTED: [
+          {
+            guard: { type: "failedWithArtifacts", params: ({ event }) => event },
+            target: "SalvagingArtifacts",
+            actions: [remember(updates.salvage), "upload"],
+            description: "The last attempt of a task failed or timed out, and it wrote artifacts.",
+            meta: { writer: "agent" },
+          },
+          {
+            target: "Reporting",
+            actions: [remember(updates.salvage), "report"],
+            description: "The agent has read the outputs.",
+            meta: { writer: "agent" },
+          },
+        ],
         FAILED: {
           target: "Reporting",
           actions: [remember(updates.failToSalvage), "report"],
@@ -356,6 +368,45 @@ const statechart = base.createStateConfig({
           meta: { writer: "agent" },
         },
         FENCED: discardOutcome,
+      },
+    },
+    SalvagingArtifacts: {
+      description: "The program failed. The agent is uploading the artifacts that it wrote, such as a test report.",
+      on: {
+        UPLOADED: {
+          target: "Reporting",
+          actions: [remember(updates.salvageArtifacts), "report"],
+          description: "All artifacts of the failed program are stored.",
+          meta: { writer: "agent" },
+        },
+        FAILED: {
+          target: "Reporting",
+          actions: [remember(updates.failToSalvageArtifacts), "report"],
+          description:
+            "An artifact could not be stored. The status message mentions the problem, but the Run keeps its original failure reason.",
+          meta: { writer: "agent" },
+        },
+        CANCEL: {
+          target: "Killing",
+          actions: [remember(updates.stopSalvagingArtifacts), "kill"],
+          description:
+            "Termination was requested. The agent stops the upload, and the Run keeps its original failure reason.",
+          meta: { writer: "agent" },
+        },
+        INTERRUPT: {
+          target: "Killing",
+          actions: [remember(updates.stopSalvagingArtifacts), "kill"],
+          description:
+            "The upload has outlasted the drain of the Pod. The agent stops the upload, and the Run keeps its original failure reason.",
+          meta: { writer: "agent" },
+        },
+        FENCED: {
+          target: "Killing",
+          actions: [remember(updates.clearOutcome), "kill"],
+          description:
+            "The Run is no longer assigned to this Pod. The agent stops the upload and does not report a result.",
+          meta: { writer: "agent" },
+        },
       },
     },
     Reporting: {

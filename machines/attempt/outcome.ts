@@ -8,7 +8,14 @@ type Outputs = Record<string, string>;
 /** The outcome of an attempt. The agent converts it to the corresponding Run event. */
 export type AttemptOutcome =
   | { kind: "Succeeded"; exitCode: number; outputs: Outputs; artifactRefs: ArtifactRef[] }
-  | { kind: "Failed"; reason: RunFailureReason; message: string; exitCode?: number; outputs?: Outputs }
+  | {
+      kind: "Failed";
+      reason: RunFailureReason;
+      message: string;
+      exitCode?: number;
+      outputs?: Outputs;
+      artifactRefs?: ArtifactRef[];
+    }
   | { kind: "Cancelled"; message: string; outputs?: Outputs }
   | { kind: "Paused"; snapshot: ArtifactRef }
   | { kind: "HandedBack"; message: string };
@@ -58,6 +65,26 @@ export function withoutOutputs(outcome: AttemptOutcome | undefined, why: string)
   if (outcome?.kind !== "Failed" && outcome?.kind !== "Cancelled") return outcome;
   const { outputs: _, ...rest } = outcome;
   return { ...rest, message: `${outcome.message}; its outputs were not recorded: ${why}` };
+}
+
+/** Whether the program failed or timed out, and no upload was tried yet. A cancellation or a drain has no time for one. */
+export function needsUpload(outcome: AttemptOutcome | undefined): boolean {
+  if (outcome?.kind !== "Failed" || outcome.artifactRefs !== undefined) return false;
+  return ["ExitNonZero", "OutOfMemory", "Timeout"].includes(outcome.reason);
+}
+
+/** Adds the stored artifacts to a failure, and mentions why any others were not stored. The original reason is kept. */
+export function withArtifacts(
+  outcome: AttemptOutcome | undefined,
+  artifactRefs: ArtifactRef[] | undefined,
+  problem?: string,
+): AttemptOutcome | undefined {
+  if (outcome?.kind !== "Failed") return outcome;
+  return {
+    ...outcome,
+    ...(artifactRefs && { artifactRefs }),
+    ...(problem !== undefined && { message: `${outcome.message}; not all artifacts were stored: ${problem}` }),
+  };
 }
 
 /** Returns the Run event that reports an outcome. */

@@ -61,6 +61,7 @@ export type RunEvent =
       exitCode?: number;
       /** The outputs that the program wrote before it failed. They are kept only for the last attempt. */
       outputs?: Record<string, string>;
+      artifactRefs?: ArtifactRef[];
       usage?: RunUsage;
       retry: Retry;
       now: number;

@@ -23,6 +23,7 @@ type Outputs = Readonly<Record<string, string>>;
 /** What a program leaves in the status, whether or not it succeeds. */
 interface Results {
   readonly outputs?: Outputs;
+  readonly artifactRefs?: ArtifactRef[];
   readonly usage?: RunUsage;
 }
 
@@ -132,14 +133,13 @@ export function failToResume(fields: RunFields, { message }: { message: string }
 /** Ends a Run that succeeded. */
 export function succeed(
   fields: RunFields,
-  result: Results & { exitCode: number; artifactRefs?: ArtifactRef[]; chunk?: ChunkReport; now: number },
+  result: Results & { exitCode: number; chunk?: ChunkReport; now: number },
 ): RunFields {
-  const { exitCode, artifactRefs, chunk, now } = result;
+  const { exitCode, chunk, now } = result;
   return {
     ...ended(withoutWaitReason(fields), "True", "Completed", "the program exited with code 0", now),
     exitCode,
     ...written(result),
-    ...(artifactRefs !== undefined && artifactRefs.length > 0 && { artifactRefs }),
     ...(chunk !== undefined && { chunk }),
   };
 }
@@ -170,8 +170,12 @@ export function cancel(fields: RunFields, event: Results & { message: string; no
   return { ...done, reason: "Cancelled", message, ...written(event) };
 }
 
-function written({ outputs = {}, usage }: Results): Pick<RunFields, "outputs" | "usage"> {
-  return { ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }), ...(usage && { usage }) };
+function written({ outputs = {}, artifactRefs = [], usage }: Results): Pick<RunFields, keyof Results> {
+  return {
+    ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }),
+    ...(artifactRefs.length > 0 && { artifactRefs }),
+    ...(usage && { usage }),
+  };
 }
 
 /** Removes the waiting reason and the nomination from the status. */

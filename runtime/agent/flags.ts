@@ -5,6 +5,7 @@ import { parseIdentityFlag } from "#api/program-identity.ts";
 import { type Amounts, amountsOf } from "#api/quantity.ts";
 import { defaultDrainMs } from "#api/runtimes.ts";
 import { choiceFlag, parseStrings, portFlag, UsageError } from "#process/flags.ts";
+import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { type StoreFlags, storeFlagNames } from "#stores/drivers.ts";
 import type { PreviousCluster } from "#stores/port.ts";
 import { previousClustersFlag } from "#stores/previous-clusters.ts";
@@ -54,6 +55,7 @@ export interface AgentFlags {
   /** Absent when no logs are kept. */
   readonly keptLogs: { readonly spool: string; readonly budgetBytes: number } | undefined;
   readonly cacheBudgetBytes: number;
+  readonly maxArtifactBytes: number;
   /** The Pod has no executor, and its agent only reads the store. */
   readonly isReader?: true;
   /** The port for probes and the drain hook. Absent in a local cluster, where readiness is reported by a message. */
@@ -84,6 +86,7 @@ const flagNames = [
   "log-spool",
   "log-budget",
   "cache-budget",
+  "max-artifact-bytes",
   "role",
   "one-run",
 ] as const;
@@ -116,6 +119,10 @@ export function parseFlags(args: readonly string[], env: Environment): AgentFlag
     podIp: env.POD_IP,
     ...(env.KRUNTIMES_RESERVED_PORTS && { reservedPorts: env.KRUNTIMES_RESERVED_PORTS.split(",").map(Number) }),
     ...(env.KRUNTIMES_SESSION_LINKS && { sessionLinks: env.KRUNTIMES_SESSION_LINKS }),
+    maxArtifactBytes: bytes(
+      "max-artifact-bytes",
+      values["max-artifact-bytes"] ?? String(defaultArtifactLimits.artifactBytes),
+    ),
     cacheBudgetBytes: bytes("cache-budget", values["cache-budget"] ?? String(defaultCacheBudgetBytes)),
     keptLogs:
       values["log-spool"] === undefined

@@ -9,7 +9,7 @@ import { apiAccess } from "#process/api-access.ts";
 import type { EarlyPort } from "#process/early-port.ts";
 import { type ServeOptions, serveHttp } from "#process/http-server.ts";
 import { probeRoutes } from "#process/probes.ts";
-import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
+import { artifactLimitsFor } from "#runtime/artifacts/limits.ts";
 import { directorySize, diskUsage } from "#runtime/executor/usage/disk-reader.ts";
 import type { ExecutorClient } from "#runtime/executor-client.ts";
 import { directChannel } from "#runtime/link/direct-channel.ts";
@@ -132,7 +132,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
       ...(serviceEndpoint !== undefined && { serviceEndpoint }),
       workers: listenForWorkers(`${dirname(flags.socket)}/workers.sock`, maxAnswerBytes, systemClock),
       logLimits: defaultLogLimits,
-      artifactLimits: defaultArtifactLimits,
+      artifactLimits: artifactLimitsFor(flags.maxArtifactBytes),
       sweepIntervalMs: flags.sweepIntervalMs,
       gracePeriodMs: flags.gracePeriodMs,
       hasArchive: flags.hasArchive,

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
 import { prepareRun } from "#files/runs.ts";
@@ -8,6 +9,7 @@ import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { type CollectRequest, collectArtifacts } from "#runtime/artifacts/collect.ts";
 import { contentTypeOf } from "#runtime/artifacts/content-type.ts";
 import { type ArtifactLimits, defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
+import { keepUnstored } from "#runtime/artifacts/unstored.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { ArtifactInvalidError, StoreUnavailableError } from "#stores/port.ts";
 import { faultyFiles } from "#stores/testing/faulty-files.ts";
@@ -90,7 +92,7 @@ test("without a store an artifact is invalid, and the message names the Runtime"
 });
 
 type Plant = (files: MemoryFiles) => Promise<unknown> | undefined;
-const invalid: Record<string, { plant: Plant; message: RegExp }> = {
+const invalid: Record<string, { plant: Plant; message: RegExp; stored?: string[] }> = {
   "a link": { plant: async (f) => f.plant(`${dir}/l`, "Symlink"), message: /artifact "l" is a symbolic link; .*cp -L/ },
   "a pipe": { plant: async (f) => f.plant(`${dir}/p`, "Other"), message: /artifact "p" is a device, pipe or socket/ },
   "a hard link": {
@@ -156,6 +158,7 @@ const invalid: Record<string, { plant: Plant; message: RegExp }> = {
       f.plant(dir, "Symlink");
     },
     message: /KRUNTIME_ARTIFACTS_DIR: .*link/,
+    stored: [],
   },
   "a file in place of the directory": {
     plant: async (f) => {
@@ -163,12 +166,14 @@ const invalid: Record<string, { plant: Plant; message: RegExp }> = {
       await f.writeFile(dir, bytes("x"));
     },
     message: /KRUNTIME_ARTIFACTS_DIR: /,
+    stored: [],
   },
   "one artifact too many": {
     plant: async (f) => {
       for (const name of ["a", "b", "c", "d"]) await f.writeFile(`${dir}/${name}`, bytes("x"));
     },
     message: /more than 3 artifacts; put the files into a subdirectory/,
+    stored: ["0-good", "a", "b"],
   },
   "a file over the limit": {
     plant: (f) => f.writeFile(`${dir}/a`, Buffer.alloc(1001)),
@@ -179,6 +184,7 @@ const invalid: Record<string, { plant: Plant; message: RegExp }> = {
       for (const name of ["a", "b"]) await f.writeFile(`${dir}/${name}`, Buffer.alloc(900));
     },
     message: /total size of the artifacts exceeds 1500 bytes/,
+    stored: ["0-good", "a"],
   },
   "a directory that is over the limit when packed": {
     plant: async (f) => {
@@ -207,6 +213,7 @@ const invalid: Record<string, { plant: Plant; message: RegExp }> = {
       for (const path of ["d/1", "d/2", "d/3", "e/1", "e/2", "e/3"]) await f.makeDirectory(`${dir}/${path}`);
     },
     message: /artifact "e" and the preceding artifacts together have more than 5 files and directories; pack them/,
+    stored: ["0-good", "d"],
   },
   "a directory with too many entries in one place": {
     plant: async (f) => {
@@ -221,14 +228,34 @@ const invalid: Record<string, { plant: Plant; message: RegExp }> = {
   },
 };
 
-test.each(Object.entries(invalid))("rejects before storing anything: %s", async (_, { plant, message }) => {
-  const { files, volume, collect } = await setup(tight);
-  await files.writeFile(`${dir}/0-good`, bytes("x")).catch(() => {});
-  await plant(files);
-  await expect(collect()).rejects.toThrow(message);
-  await expect(collect()).rejects.toBeInstanceOf(ArtifactInvalidError);
-  const packed = message.source.startsWith('artifact "d" is larger');
-  expect(await volume.list(volume.root, 10)).toHaveLength(packed ? 1 : 0);
+test.each(Object.entries(invalid))(
+  "stores only the valid artifacts, and rejects %s",
+  async (_, { plant, message, stored = ["0-good"] }) => {
+    const { files, volume, collect } = await setup(tight);
+    await files.writeFile(`${dir}/0-good`, bytes("x"));
+    await plant(files);
+    await expect(collect()).rejects.toThrow(message);
+    await expect(collect()).rejects.toBeInstanceOf(ArtifactInvalidError);
+    const found = await volume.list(`${volume.root}/runs/u1/artifacts`, 10).catch(() => []);
+    expect(found.map(({ name }) => name)).toEqual(stored);
+  },
+);
+
+test("the largest of too many artifacts are stored, and the others stay in the workspace", async () => {
+  const { files, store, request, collect } = await setup(tight);
+  const inJob = runLayout("/workspace", { runUid: "u1", attempt: 1, workspace: "job" });
+  const kept = `${inJob.home}/unstored-artifacts`;
+  await files.makeDirectory(`${kept}/c/earlier`);
+  for (const name of ["a", "b", "c", "weights"]) await files.writeFile(`${dir}/${name}`, bytes(name));
+  const stored = new Map<string, ArtifactRef>();
+  await expect(collectArtifacts(files, store, { ...request, stored })).rejects.toThrow("more than 3 artifacts");
+  expect([...stored.keys()]).toEqual(["a", "b", "weights"]);
+
+  expect(await keepUnstored(files, inJob, [...stored.keys()])).toBe(true);
+  expect(await files.list(kept, 10)).toMatchObject([{ name: "c", kind: "File" }]);
+  // An agent that restarts now must not mistake the remaining files for a complete result.
+  await files.remove(`${dir}/a`);
+  await expect(collect()).rejects.toThrow("could not be stored before the agent restarted");
 });
 
 test("only holds the ancestor directories of one file in memory, however many files there are", async () => {

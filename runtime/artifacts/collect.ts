@@ -4,6 +4,7 @@ import { type Entry, type Files, isFilesError } from "#files/port.ts";
 import { contentTypeOf } from "#runtime/artifacts/content-type.ts";
 import { type ArtifactLimits, showBytes } from "#runtime/artifacts/limits.ts";
 import { packDirectory } from "#runtime/artifacts/pack.ts";
+import { movedMarker } from "#runtime/artifacts/unstored.ts";
 import { EntryBudget, plainKind, walkTree } from "#runtime/artifacts/walk.ts";
 import { blameArtifact } from "#stores/errors.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
@@ -21,18 +22,23 @@ export interface CollectRequest {
   /** Milliseconds since the epoch. */
   readonly now: () => number;
   readonly signal?: AbortSignal;
+  /** Receives each reference by name as soon as it is stored. A repeated call does not upload those artifacts again. */
+  readonly stored?: Map<string, ArtifactRef>;
 }
 
 /** A program can set any time on a file, but RFC 3339 only has four digits for the year. */
 const endOfTime = Date.UTC(10_000, 0);
+
+/** Nothing is stored from an artifacts directory that has more entries. */
+const maxListedEntries = 10_000;
 
 interface Found extends Entry {
   readonly type: "File" | "Directory";
 }
 
 /**
- * Stores the contents of a Run's artifacts directory and returns the references, ordered by name. Everything is checked before
- * the first byte is stored. It can be called again after a store failure.
+ * Stores the contents of a Run's artifacts directory and returns the references, ordered by name. An invalid entry
+ * does not keep the other entries from being stored. It can be called again after a store failure.
  *
  * @param store absent if the Runtime has no store, in which case the directory must be empty.
  * @throws ArtifactInvalidError if an entry cannot be an artifact (reason ArtifactInvalid, not retryable).
@@ -52,31 +58,37 @@ export async function collectArtifacts(
       `Runtime ${request.runtime} has no artifactStore, so artifact "${first.name}" cannot be stored; configure an artifactStore, or leave KRUNTIME_ARTIFACTS_DIR empty`,
     );
   }
-  const found: Found[] = [];
-  const budget = new EntryBudget(limits.tree.entries);
-  for (const entry of entries) found.push(await examine(files, request, entry, budget));
-  checkFileSizes(found, limits);
-
-  const refs: ArtifactRef[] = [];
+  const { stored = new Map<string, ArtifactRef>() } = request;
+  let problem = entries.length > limits.artifacts ? tooMany(limits.artifacts) : undefined;
   let left = limits.totalBytes;
-  for (const artifact of found) {
-    const ref = await storeOne(files, store, request, artifact, left);
-    left -= ref.sizeBytes;
-    refs.push(ref);
+  const budget = new EntryBudget(limits.tree.entries);
+  const chosen = new Set(entries.toSorted(largestFirst).slice(0, limits.artifacts));
+  for (const entry of entries.filter((one) => chosen.has(one))) {
+    try {
+      const artifact = await examine(files, request, entry, budget);
+      const ref = stored.get(entry.name) ?? (await storeOne(files, store, request, artifact, left));
+      left -= ref.sizeBytes;
+      stored.set(entry.name, ref);
+    } catch (error) {
+      if (!(error instanceof ArtifactInvalidError)) throw error;
+      problem ??= error;
+    }
   }
-  return refs;
+  if (problem !== undefined) throw problem;
+  return [...stored.values()];
+}
+
+/** Directories and large files are usually the most expensive results to produce again. */
+function largestFirst(a: Entry, b: Entry): number {
+  return Number(b.kind === "Directory") - Number(a.kind === "Directory") || b.sizeBytes - a.sizeBytes;
 }
 
 async function childrenOf(files: Files, directory: string, maxArtifacts: number): Promise<readonly Entry[]> {
   try {
-    return await files.list(directory, maxArtifacts);
+    return await files.list(directory, maxListedEntries);
   } catch (error) {
     if (isFilesError(error, "Missing")) return []; // the Run removed the directory, so it has no artifacts
-    if (isFilesError(error, "TooMany")) {
-      throw new ArtifactInvalidError(
-        `there are more than ${maxArtifacts} artifacts; put the files into a subdirectory, which counts as one artifact`,
-      );
-    }
+    if (isFilesError(error, "TooMany")) throw tooMany(maxArtifacts);
     return await blameArtifact("KRUNTIME_ARTIFACTS_DIR", () => Promise.reject(error));
   }
 }
@@ -84,6 +96,8 @@ async function childrenOf(files: Files, directory: string, maxArtifacts: number)
 /** Checks all entries of an artifact without retaining them. A directory is walked again when it is stored. */
 async function examine(files: Files, request: CollectRequest, entry: Entry, budget: EntryBudget): Promise<Found> {
   const what = `artifact "${entry.name}"`;
+  if (entry.name === movedMarker)
+    throw new ArtifactInvalidError("some artifacts could not be stored before the agent restarted");
   const type = plainKind(entry, what);
   const violation = checkArtifactName(entry.name);
   if (violation !== undefined) throw new ArtifactInvalidError(`artifact: ${violation.message}; ${violation.advice}`);
@@ -99,22 +113,11 @@ async function examine(files: Files, request: CollectRequest, entry: Entry, budg
   return { ...entry, type };
 }
 
-/** File sizes are known before anything is stored, but the size of a packed directory is known only afterwards. */
-function checkFileSizes(found: readonly Found[], limits: ArtifactLimits): void {
-  let total = 0;
-  for (const { name, type, sizeBytes } of found) {
-    if (type === "Directory") continue;
-    if (sizeBytes > limits.artifactBytes) throw tooLarge(name, limits);
-    total += sizeBytes;
-  }
-  if (total > limits.totalBytes) throw allTooLarge(limits);
-}
-
 async function storeOne(
   files: Files,
   store: ArtifactStore,
   { directory, runUid, limits, now, signal }: CollectRequest,
-  { name, type, mode, modifiedAt }: Found,
+  { name, type, mode, modifiedAt, sizeBytes }: Found,
   left: number,
 ): Promise<ArtifactRef> {
   const path = `${directory}/${name}`;
@@ -124,10 +127,12 @@ async function storeOne(
       ? readFile(files, path, what)
       : packDirectory(files, path, walkTree(files, path, limits.tree, what), what);
   const maxBytes = Math.min(limits.artifactBytes, left);
-  const counted = count(bytes, maxBytes, () =>
-    left < limits.artifactBytes ? allTooLarge(limits) : tooLarge(name, limits),
-  );
-  const stored = await store.put({ runUid, name }, counted, { maxBytes, ...(signal && { signal }) });
+  const exceeded = () => (left < limits.artifactBytes ? allTooLarge(limits) : tooLarge(name, limits));
+  // The size of a packed directory is known only afterwards.
+  const expectedBytes = type === "File" ? sizeBytes : undefined;
+  if (expectedBytes !== undefined && expectedBytes > maxBytes) throw exceeded();
+  const options = { maxBytes, expectedBytes, ...(signal && { signal }) };
+  const stored = await store.put({ runUid, name }, count(bytes, maxBytes, exceeded), options);
   return {
     name,
     driver: store.driver,
@@ -172,10 +177,22 @@ async function* count(
   }
 }
 
+function tooMany(maxArtifacts: number): ArtifactInvalidError {
+  return new ArtifactInvalidError(
+    `there are more than ${maxArtifacts} artifacts; put the files into a subdirectory, which counts as one artifact`,
+  );
+}
+
+const sizeAdvice = "raise spec.artifactStore.maxArtifactBytes of the Runtime, or use a shared volume";
+
 function tooLarge(name: string, limits: ArtifactLimits): ArtifactInvalidError {
-  return new ArtifactInvalidError(`artifact "${name}" is larger than ${showBytes(limits.artifactBytes)}`);
+  return new ArtifactInvalidError(
+    `artifact "${name}" is larger than ${showBytes(limits.artifactBytes)}; ${sizeAdvice}`,
+  );
 }
 
 function allTooLarge(limits: ArtifactLimits): ArtifactInvalidError {
-  return new ArtifactInvalidError(`the total size of the artifacts exceeds ${showBytes(limits.totalBytes)}`);
+  return new ArtifactInvalidError(
+    `the total size of the artifacts exceeds ${showBytes(limits.totalBytes)}; ${sizeAdvice}`,
+  );
 }

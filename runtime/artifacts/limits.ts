@@ -23,13 +23,17 @@ export interface ArtifactLimits {
   readonly tree: TreeLimits;
 }
 
-/** The default limits. The tree limits allow any realistic build output, but stop an archive bomb. */
-export const defaultArtifactLimits: ArtifactLimits = {
-  artifacts: 32,
-  artifactBytes: gibibyte,
-  totalBytes: 10 * gibibyte,
-  tree: { entries: 100_000, bytes: 10 * gibibyte, depth: 100 },
-};
+/**
+ * Derives all limits from a Runtime's `maxArtifactBytes`. The tree limits allow any realistic build output, but stop an
+ * archive bomb.
+ */
+export function artifactLimitsFor(artifactBytes: number): ArtifactLimits {
+  const totalBytes = Math.max(10 * gibibyte, 2 * artifactBytes);
+  return { artifacts: 32, artifactBytes, totalBytes, tree: { entries: 100_000, bytes: totalBytes, depth: 100 } };
+}
+
+/** 4 GiB fit into the recommended workspace, and twice into the included store, which copies the parts of an upload. */
+export const defaultArtifactLimits: ArtifactLimits = artifactLimitsFor(4 * gibibyte);
 
 /** Formats a number of bytes, e.g. `1 GiB`, `10 MiB` or `77 bytes`. */
 export function showBytes(bytes: number): string {

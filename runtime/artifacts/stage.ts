@@ -1,9 +1,9 @@
-import { createHash } from "node:crypto";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { type FileInfo, type Files, FilesError } from "#files/port.ts";
 import { type ClaimSpace, type ReserveSpace, unlimitedSpace } from "#files/space.ts";
+import { download } from "#runtime/artifacts/download.ts";
 import type { TreeLimits } from "#runtime/artifacts/limits.ts";
 import { fileDigest, sameTree } from "#runtime/artifacts/same-content.ts";
 import { noteStaged, stagedBy } from "#runtime/artifacts/staged-record.ts";
@@ -12,11 +12,9 @@ import {
   ArtifactInvalidError,
   ArtifactMissingError,
   type ArtifactStore,
-  type OpenedArtifact,
   StoreRefusedError,
   StoreUnavailableError,
 } from "#stores/port.ts";
-import { abortable } from "#stores/streams.ts";
 import { parseTime } from "#util/time.ts";
 
 export interface ArtifactInput {
@@ -144,69 +142,6 @@ export function receive(
       await writer.close();
     }
   });
-}
-
-/** The data is verified only at its end, so after an error, whatever `consume` has written must not be used. */
-async function download(
-  store: ArtifactStore,
-  ref: StoredRef,
-  signal: AbortSignal | undefined,
-  consume: (bytes: AsyncIterable<Uint8Array>) => Promise<void>,
-): Promise<void> {
-  const artifact = await store.open(ref);
-  const chunks = readVerified(artifact, ref, signal);
-  // Each result depends on the previous result, so that an error of the stream is not lost if the consumer ignores it.
-  let last: Promise<IteratorResult<Uint8Array> | undefined> = Promise.resolve(undefined);
-  function next(): Promise<IteratorResult<Uint8Array>> {
-    const result = last.then(() => chunks.next());
-    last = result;
-    return result;
-  }
-  async function verifyRest(): Promise<void> {
-    while (!(await next()).done) {
-      // only the size and the digest matter
-    }
-  }
-  try {
-    if (artifact.sizeBytes !== ref.sizeBytes) {
-      throw new ArtifactInvalidError(
-        `the stored artifact has ${artifact.sizeBytes} bytes, but should have ${ref.sizeBytes}; it was replaced or damaged`,
-      );
-    }
-    await consume({ [Symbol.asyncIterator]: () => ({ next }) }).catch(async (error: unknown) => {
-      // An archive also looks damaged if the transfer has failed, which is worth another try.
-      if (error instanceof ArtifactInvalidError) await verifyRest();
-      throw error;
-    });
-    await verifyRest();
-  } finally {
-    chunks.return(undefined).catch(() => {}); // not awaited, because the store may be hanging
-    await artifact.close();
-  }
-}
-
-async function* readVerified(
-  artifact: OpenedArtifact,
-  ref: StoredRef,
-  signal: AbortSignal | undefined,
-): AsyncGenerator<Uint8Array> {
-  const hash = createHash("sha256");
-  let sizeBytes = 0;
-  for await (const chunk of abortable(artifact.read(), signal)) {
-    sizeBytes += chunk.length;
-    if (sizeBytes > ref.sizeBytes) break;
-    hash.update(chunk);
-    yield chunk;
-  }
-  if (sizeBytes < ref.sizeBytes) {
-    throw new StoreUnavailableError(`the artifact store sent ${sizeBytes} of ${ref.sizeBytes} bytes`);
-  }
-  const digest = `sha256:${hash.digest("hex")}`;
-  if (sizeBytes > ref.sizeBytes || digest !== ref.digest) {
-    throw new ArtifactInvalidError(
-      `the downloaded data has digest ${digest}, but the expected digest is ${ref.digest}; do not use this artifact`,
-    );
-  }
 }
 
 async function makeParent(files: Files, destination: string, workingDirectory: string): Promise<void> {

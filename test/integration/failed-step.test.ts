@@ -1,8 +1,10 @@
 /** A user inspects a failed job, fixes it, and continues it from the failed step. */
-import { afterAll, beforeAll, expect, test } from "vitest";
 import { recordedExecs } from "#api/exec-records.ts";
 import { labels } from "#api/labels.ts";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
@@ -54,6 +56,46 @@ test("a job continues with its files, variables and artifacts, and repeats no fi
   expect((await exec("--", "true")).err).toMatch(/has no failed job.*Use --job/s);
   expect((await exec("--job", "host", "--", "cat", "log")).out).toBe("rebooted\ndb1 ok\n");
   expect((await krt("logs", "workflowrun/patch")).out.match(/rebooted/g)).toHaveLength(1);
+});
+
+test("the files of a failed step's last attempt can be downloaded, but are not artifacts of its job", async () => {
+  const write = 'cd "$KRUNTIME_ARTIFACTS_DIR"; echo "$KRUNTIME_ATTEMPT" | tee junit.xml > log; exit 3';
+  const steps = [
+    { name: "build", run: 'echo built > "$KRUNTIME_ARTIFACTS_DIR/log"' },
+    { name: "unit", retry: { attempts: 2, maxBackoff: "10ms" }, run: write },
+    { name: "nothing-left", if: "failure()", run: "test ! -e ~/unstored-artifacts" },
+  ];
+  await cluster.create(workflowRuns, workflowRun("junit", { test: { "runs-on": "bash", steps } }));
+  const job = (await ended("junit", 1))?.jobs?.test;
+  expect(job?.steps).toMatchObject([{}, { reason: "ExitNonZero", exitCode: 3 }, { phase: "Succeeded" }]);
+  expect(Object.keys(job?.artifacts ?? {})).toEqual(["log"]);
+
+  expect((await krt("workflow", "get", "junit")).out).toContain("Files of failed steps: test/unit/junit.xml");
+  expect((await krt("artifact", "list", "junit", "-o", "name")).out).toBe(
+    "test/log\ntest/unit/junit.xml\ntest/unit/log\n",
+  );
+  const directory = await mkdtemp(`${tmpdir()}/krt-report-`);
+  onTestFinished(() => rm(directory, { recursive: true }));
+  for (const [name, content] of Object.entries({ "junit.xml": "2\n", log: "built\n", "test/unit/log": "2\n" })) {
+    await krt("artifact", "download", "junit", name, "--to", `${directory}/file`, "--overwrite");
+    expect(await readFile(`${directory}/file`, "utf8")).toBe(content);
+  }
+});
+
+test("a later step and exec can reach rejected artifacts, and the valid artifacts are stored", async () => {
+  const write = 'cd "$KRUNTIME_ARTIFACTS_DIR"; touch plot; mkdir model; echo 42 > model/v1; ln -s v1 model/latest';
+  const steps = [
+    { name: "train", run: write },
+    { name: "rescue", if: "failure()", run: 'cp -rL ~/unstored-artifacts/* "$KRUNTIME_ARTIFACTS_DIR"' },
+  ];
+  await cluster.create(workflowRuns, workflowRun("rejected", { a: { "runs-on": "bash", steps } }));
+  expect((await ended("rejected", 1))?.jobs?.a?.steps?.[0]).toMatchObject({
+    reason: "ArtifactInvalid",
+    message: expect.stringContaining("are in ~/unstored-artifacts"),
+  });
+  expect((await krt("artifact", "list", "rejected", "-o", "name")).out).toBe("a/model\na/train/plot\n");
+  const read = await krt("workflow", "exec", "rejected", "--", "sh", "-c", "cat ~/unstored-artifacts/model/latest");
+  expect(read.out).toBe("42\n");
 });
 
 test("a step is retried only for the exit codes that it lists", async () => {

@@ -18,6 +18,7 @@ import { Activity } from "../parts/activity.tsx";
 import type { ChartProps } from "../parts/chart.tsx";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ArchiveError, ErrorMessage } from "../parts/error-message.tsx";
+import { FailedStepArtifacts } from "../parts/failed-step-artifacts.tsx";
 import { Failures } from "../parts/failures.tsx";
 import { Gates } from "../parts/gate.tsx";
 import { useItemErrors } from "../parts/item-errors.tsx";
@@ -169,6 +170,7 @@ function RunDetails({
       {isWholeRun && <Activity title="Activity" entries={activityOf(run, jobs)} />}
       {isWholeRun && <Outputs of={run.status?.outputs} />}
       {!isWholeRun && <Activity title="Moves" entries={movesOf(job.status).reverse()} />}
+      <FailedStepArtifacts namespace={namespace} steps={finishedSteps(isWholeRun ? jobs : [job])} />
       <Artifacts
         resource="workflowruns"
         namespace={namespace}

@@ -24,6 +24,7 @@ export function Outputs({ of = {} }: { readonly of: Readonly<Record<string, stri
 }
 
 interface ArtifactsProps {
+  readonly title?: string;
   readonly resource: "runs" | "workflowruns";
   readonly namespace: string;
   readonly name: string;
@@ -32,11 +33,11 @@ interface ArtifactsProps {
 }
 
 /** Lists stored artifacts for download. */
-export function Artifacts({ resource, namespace, name, artifacts }: ArtifactsProps) {
+export function Artifacts({ title = "Artifacts", resource, namespace, name, artifacts }: ArtifactsProps) {
   if (artifacts.length === 0) return null;
   return (
-    <section class="values" aria-label="Artifacts">
-      <h3>Artifacts</h3>
+    <section class="values" aria-label={title}>
+      <h3>{title}</h3>
       <ul>
         {artifacts.map(([path, { type, sizeBytes, digest }]) => (
           <li key={path}>

@@ -1,3 +1,4 @@
+import { freeBytesOf } from "#files/direct-disk.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import type { StoreDriver } from "#stores/driver.ts";
 import { createFilesystemStore } from "./store.ts";
@@ -7,6 +8,11 @@ export const filesystemDriver: StoreDriver<"artifact-root" | "artifact-claim"> =
   async open({ "artifact-root": root, "artifact-claim": volumeClaimName }, deps) {
     if (root === undefined) return undefined;
     const files = await openSystemFiles(root);
-    return createFilesystemStore({ files, ...deps, ...(volumeClaimName !== undefined && { volumeClaimName }) });
+    return createFilesystemStore({
+      files,
+      freeBytes: () => freeBytesOf(root),
+      ...deps,
+      ...(volumeClaimName !== undefined && { volumeClaimName }),
+    });
   },
 };

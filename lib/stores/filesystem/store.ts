@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { type Files, isFilesError } from "#files/port.ts";
+import { type Files, FilesError, isFilesError } from "#files/port.ts";
 import type { Random } from "#kube/ports.ts";
 import { blameStore, missingError, otherStoreError } from "#stores/errors.ts";
 import {
@@ -38,7 +38,12 @@ export interface FilesystemStoreOptions {
   readonly volumeClaimName?: string;
   /** Makes temporary file names unique, because Pods of several Runtimes may write to one volume. */
   readonly random: Random;
+  /** Returns the free space of the volume, or undefined if the volume does not report it. */
+  readonly freeBytes?: () => Promise<number | undefined>;
 }
+
+/** A smaller upload fails quickly anyway, so it does not pay for a check of the free space. */
+const minCheckedBytes = 64 * 1024 * 1024;
 
 /** More files than any Run stores. */
 const maxEntries = 1_000_000;
@@ -122,11 +127,20 @@ class FilesystemStore implements Store {
   ): Promise<StoredArtifact> {
     const run = this.#path(runPath(runUid));
     options.signal?.throwIfAborted();
+    await blameStore(() => this.#checkSpace(path, options));
     await blameStore(() => this.#own(runUid));
     const { bytes, result } = measure(path, source, options);
     await this.#replace(run, this.#path(path), bytes, 0o640);
     await this.#syncDirectories(dirname(this.#path(path)), run);
     return { location: this.#locationOf(path), ...result() };
+  }
+
+  /** An upload that cannot fit would fill the volume, and make the uploads of other Runs fail too. */
+  async #checkSpace(path: string, { expectedBytes = 0 }: PutOptions): Promise<void> {
+    const freeBytes = expectedBytes < minCheckedBytes ? undefined : await this.#options.freeBytes?.();
+    if (freeBytes === undefined || expectedBytes <= freeBytes) return;
+    const message = `${path} needs ${expectedBytes} bytes, but only ${freeBytes} are free; enlarge the volume, or delete old artifacts`;
+    throw new FilesError("NoSpace", path, message);
   }
 
   /** Writes and syncs a temporary file, and renames it. After a crash, the file is either complete or absent. */

@@ -10,7 +10,7 @@ test.each([6, 48, 49, 128])("%d GiB fit into the 10,000 parts that S3 allows", (
 });
 
 test("parts use no more memory than the size requires, unless the Runtime configures larger parts", () => {
-  expect(partBytesOf({}, { maxBytes: 48 * gibibyte })).toBe(5 * mebibyte);
+  expect(partBytesOf({}, { maxBytes: 128 * gibibyte, expectedBytes: 48 * gibibyte })).toBe(5 * mebibyte);
   expect(partBytesOf({}, { maxBytes: Number.POSITIVE_INFINITY })).toBe(16 * mebibyte);
   expect(partBytesOf({ uploadPartSize: 64 * mebibyte }, { maxBytes: 128 * gibibyte })).toBe(64 * mebibyte);
 });

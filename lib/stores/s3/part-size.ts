@@ -11,8 +11,8 @@ const maxChosenPartBytes = 16 * mebibyte;
 /** Returns the configured part size, or a larger size if the upload could otherwise need too many parts. */
 export function partBytesOf(
   { uploadPartSize = minPartBytes }: Pick<BucketSpec, "uploadPartSize">,
-  { maxBytes }: Pick<PutOptions, "maxBytes">,
+  { maxBytes, expectedBytes = maxBytes }: PutOptions,
 ): number {
-  const needed = Math.ceil(maxBytes / maxParts / mebibyte) * mebibyte;
+  const needed = Math.ceil(expectedBytes / maxParts / mebibyte) * mebibyte;
   return Math.max(uploadPartSize, Math.min(needed, maxChosenPartBytes));
 }

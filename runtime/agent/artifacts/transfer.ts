@@ -1,3 +1,4 @@
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { deadlineOf, silenceMs } from "#api/runs.ts";
 import type { RunLayout } from "#files/layout.ts";
@@ -74,6 +75,8 @@ function stagingOwner({ metadata, spec }: Run): string {
 const afterLimitMs = silenceMs - 10_000;
 /** An agent that restarts after that deadline still tries for this long. */
 const leastMs = 5000;
+/** A store that is down delays the report of a failed program only for this long. */
+const failedRetryMs = 30_000;
 
 /** Returns the deadline for storing artifacts, in milliseconds since the epoch. A Run without a time limit has no deadline. */
 function uploadDeadline(run: Run, now: number): number {
@@ -82,13 +85,13 @@ function uploadDeadline(run: Run, now: number): number {
 
 /**
  * Stores the files in the program's artifacts directory.
- * @param secrets values that must not appear in the status, which includes the names of artifacts
+ * @param program its `secrets` are values that must not appear in the status, which includes the names of artifacts
  */
 export async function upload(
   { deps, pools }: AttemptDeps,
   run: Run,
   layout: RunLayout,
-  secrets: readonly string[],
+  { secrets, hasFailed }: { readonly secrets: readonly string[]; readonly hasFailed: boolean },
   ended: AbortSignal,
 ): Promise<AttemptEvent> {
   const { clock, collections } = deps;
@@ -111,25 +114,35 @@ export async function upload(
     runUid: run.metadata.uid,
     runtime: deps.self.runtime,
     limits: deps.artifactLimits,
+    stored: new Map<string, ArtifactRef>(),
     reveals: revealing(secrets),
     now: () => deps.clock.now(),
     signal,
   };
   try {
-    const refs = await whileStoreIsDown(deps, run, signal, () =>
-      pools.transfer.run(
-        (hold) => collectArtifacts(deps.files, stallGuarded(deps, run, signal, hold), request),
-        signal,
-      ),
+    const refs = await whileStoreIsDown(
+      deps,
+      run,
+      signal,
+      () =>
+        pools.transfer.run(
+          (hold) => collectArtifacts(deps.files, stallGuarded(deps, run, signal, hold), request),
+          signal,
+        ),
+      hasFailed ? clock.now() + failedRetryMs : undefined,
     );
     return { type: "UPLOADED", artifactRefs: [...refs] };
   } catch (thrown) {
     ended.throwIfAborted();
     // A transfer that was cut off fails in many ways.
     const error = late.signal.aborted ? late.signal.reason : thrown;
-    const message = errorMessage(error);
-    if (error instanceof ArtifactInvalidError) return { type: "FAILED", reason: "ArtifactInvalid", message };
-    if (error instanceof StoreUnavailableError) return { type: "FAILED", reason: "ArtifactStoreUnavailable", message };
+    const failed = {
+      type: "FAILED" as const,
+      message: errorMessage(error),
+      artifactRefs: [...request.stored.values()],
+    };
+    if (error instanceof ArtifactInvalidError) return { ...failed, reason: "ArtifactInvalid" };
+    if (error instanceof StoreUnavailableError) return { ...failed, reason: "ArtifactStoreUnavailable" };
     throw error;
   } finally {
     cancel?.();

@@ -23,7 +23,7 @@ import { AttemptIdentity } from "../identity/attempt-identity.ts";
 import type { Service } from "../services/service.ts";
 import { Attempt, type AttemptContext } from "./attempt.ts";
 import { reportOutcome, writeClaim } from "./attempt-status.ts";
-import { collect } from "./collect.ts";
+import { collect, salvage } from "./collect.ts";
 import { killAttempt } from "./execute.ts";
 import { type Prepared, prepare } from "./prepare.ts";
 import type { CreateRunMode, RunMode } from "./run-mode.ts";
@@ -223,6 +223,7 @@ export class AttemptRunner {
 
   #perform(effect: AttemptEffect): void {
     const { deps, life } = this.#context;
+    const { outcome } = this.#snapshot.context;
     switch (effect.type) {
       case "claim":
         this.#runEffect(() => this.#claim());
@@ -246,13 +247,13 @@ export class AttemptRunner {
         this.#runEffect((signal) => this.mode.start(this.#prepared ?? {}, signal));
         return;
       case "collect":
-        this.#runEffect(() => collect(deps, this.#attempt));
+        this.#runEffect(() => (outcome ? salvage(deps, this.#attempt, outcome) : collect(deps, this.#attempt)));
         return;
-      case "upload":
-        this.#runEffect((signal) =>
-          upload(this.#context, this.run, this.#attempt.layout, this.#attempt.log.allSecrets, signal),
-        );
+      case "upload": {
+        const program = { secrets: this.#attempt.log.allSecrets, hasFailed: outcome !== undefined };
+        this.#runEffect((signal) => upload(this.#context, this.run, this.#attempt.layout, program, signal));
         return;
+      }
       case "kill":
         this.#kill();
         return;

@@ -5,6 +5,7 @@ import { asError } from "#kube/outcome.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { type AttemptOutcome, failure, outcomeEvent, withoutOutputs } from "#machines/attempt/outcome.ts";
 import type { RunEvent } from "#machines/run/machine.ts";
+import { withUnstoredArtifacts } from "../artifacts/failed-attempt.ts";
 import { retryTransient } from "../retry.ts";
 import type { Attempt, AttemptContext } from "./attempt.ts";
 import { type Written, writeTransition } from "./run-status-writer.ts";
@@ -54,7 +55,7 @@ export async function reportOutcome(
   try {
     const isKilled = outcome.kind === "Cancelled" && howKilled !== undefined;
     const result = isKilled ? { ...outcome, message: `${outcome.message}; ${howKilled}` } : outcome;
-    return await writeOutcome(context, attempt, result);
+    return await writeOutcome(context, attempt, await withUnstoredArtifacts(context.deps, attempt, result));
   } catch (thrown) {
     signal.throwIfAborted();
     // A Run that never ends would occupy its slot forever, so it ends with the reason why it has no result.
@@ -86,5 +87,8 @@ async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: 
 function rejectedOutcome(outcome: AttemptOutcome, { message }: Error): AttemptOutcome {
   const why = `the API server rejected the program's result: ${message}`;
   const hasFailed = outcome.kind !== "Succeeded" && "outputs" in outcome;
-  return (hasFailed ? withoutOutputs(outcome, why) : undefined) ?? failure({ reason: "OutputsInvalid", message: why });
+  const withoutRefs = outcome.kind === "Failed" ? { ...outcome, artifactRefs: [] } : outcome;
+  return (
+    (hasFailed ? withoutOutputs(withoutRefs, why) : undefined) ?? failure({ reason: "OutputsInvalid", message: why })
+  );
 }

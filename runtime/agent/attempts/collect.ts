@@ -2,8 +2,10 @@ import type { RunLayout } from "#files/layout.ts";
 import { FilesError } from "#files/port.ts";
 import { hasNoResults, readOutputsFile } from "#files/runs.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
+import type { AttemptOutcome } from "#machines/attempt/outcome.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
 import { maskOutputs, revealing } from "#runtime/outputs/revealing.ts";
+import { leavesResults } from "../artifacts/failed-attempt.ts";
 import type { AgentDeps } from "../deps.ts";
 import type { Attempt } from "./attempt.ts";
 
@@ -17,6 +19,13 @@ export async function collect(deps: AgentDeps, attempt: Attempt): Promise<Attemp
   if (message === undefined || event.type !== "COLLECTED") return event;
   // Cleanup steps may need the outputs.
   return { type: "FAILED", reason: "OutputsInvalid", message, outputs: event.outputs };
+}
+
+/** Like {@link collect}, for an attempt that did not succeed. A requested termination does not wait for an upload. */
+export async function salvage(deps: AgentDeps, attempt: Attempt, outcome: AttemptOutcome): Promise<AttemptEvent> {
+  const event = await collect(deps, attempt);
+  const storesArtifacts = leavesResults(attempt.run, outcome) && attempt.run.spec.termination === undefined;
+  return event.type === "COLLECTED" && !storesArtifacts ? { ...event, artifacts: 0 } : event;
 }
 
 async function readResults(deps: AgentDeps, { run, layout, log, sharing }: Attempt): Promise<AttemptEvent> {

@@ -1,4 +1,4 @@
-# A step that failed has no artifacts; what it wrote into the directory of the job is there, and its outputs are.
+# A step that failed adds no artifacts to its job; what it wrote into the directory of the job is there, and its outputs are.
 run:
   jobs:
     a:

@@ -32,6 +32,7 @@ const gateOf: Readonly<Record<string, string>> = {
   Uploading: "store.put",
   Killing: "executor.cancel",
   Salvaging: "files.readFile",
+  SalvagingArtifacts: "store.put",
   Reporting: "api.request PUT",
 };
 
@@ -138,6 +139,7 @@ const failures: Readonly<Record<string, RunFailureReason>> = {
   Collecting: "OutputsInvalid",
   Salvaging: "OutputsInvalid",
   Uploading: "ArtifactInvalid",
+  SalvagingArtifacts: "ArtifactInvalid",
 };
 
 const success: Readonly<Record<string, readonly AttemptEvent[]>> = {
@@ -153,17 +155,21 @@ const success: Readonly<Record<string, readonly AttemptEvent[]>> = {
   Uploading: [{ type: "UPLOADED", artifactRefs: [] }],
   Killing: [{ type: "GONE" }],
   Salvaging: [{ type: "COLLECTED", outputs: {}, artifacts: 0 }],
+  SalvagingArtifacts: [{ type: "UPLOADED", artifactRefs: [] }],
   Reporting: [{ type: "REPORTED" }],
 };
 
 const limited = ["Preparing", "Staging", "Starting", "Executing"];
-const cancellable = ["Assigned", ...limited, "Collecting", "Uploading"];
+const cancellable = ["Assigned", ...limited, "Collecting", "Uploading", "SalvagingArtifacts"];
 
 function eventsIn(snapshot: AnyMachineSnapshot, exitCode: number): AttemptEvent[] {
   const state = String(snapshot.value);
   const reason = failures[state];
   return [
     ...(success[state] ?? []),
+    ...(state === "Salvaging" && snapshot.context.outcome?.reason === "ExitNonZero"
+      ? [{ type: "COLLECTED", outputs: {}, artifacts: 1 } as const]
+      : []),
     ...(state === "Executing" ? [{ type: "EXIT", exitCode } as const] : []),
     ...(reason === undefined ? [] : [{ type: "FAILED", reason, message } as const]),
     ...(limited.includes(state) ? [{ type: "TIMEOUT", message } as const] : []),
@@ -218,12 +224,15 @@ const pausedSession: Scene<AttemptStage, AttemptEvent> = {
   },
 };
 
-const outlastedDrain: Scene<AttemptStage, AttemptEvent> = {
-  name: "a Run whose workspace must be saved",
+const outlastedDrain = (exitCode: number): Scene<AttemptStage, AttemptEvent> => ({
+  name: `a Run whose workspace must be saved, with exit code ${exitCode}`,
   start: newAttempt(),
-  events: ({ value }) => [
+  events: ({ value, context }) => [
     ...(success[String(value)] ?? []),
-    ...(value === "Executing" ? [{ type: "EXIT", exitCode: 0 } as const] : []),
+    ...(value === "Salvaging" && context.outcome?.reason === "ExitNonZero"
+      ? [{ type: "COLLECTED", outputs: {}, artifacts: 1 } as const]
+      : []),
+    ...(value === "Executing" ? [{ type: "EXIT", exitCode } as const] : []),
     ...(value !== "Assigned" && cancellable.includes(String(value))
       ? [{ type: "INTERRUPT", reason: "PodDeleted", message } as const]
       : []),
@@ -232,10 +241,10 @@ const outlastedDrain: Scene<AttemptStage, AttemptEvent> = {
     const stage = new AttemptStage();
     stage.world.savesWorkspaces = true;
     await stage.world.createWorkspace(name);
-    await stage.start(0, { workspace: { name } });
+    await stage.start(exitCode, { workspace: { name } });
     return stage;
   },
-};
+});
 
 /** Requests a save, and deletes the Pod with too little time for the Run to continue. */
 async function deletePod({ client, clock, identity, agent }: AgentWorld): Promise<void> {
@@ -257,7 +266,8 @@ export const attemptArrangements = arranged<AttemptStage, AttemptEvent>({
     scene("a program that ends well", 0),
     scene("a program that ends badly", 3),
     pausedSession,
-    outlastedDrain,
+    outlastedDrain(0),
+    outlastedDrain(3),
     afterRestart("Known"),
     afterRestart("NeverStarted"),
     afterRestart("Lost"),

@@ -13,6 +13,7 @@ const work: Readonly<Record<string, string>> = {
   Uploading: "upload",
   Killing: "kill",
   Salvaging: "collect",
+  SalvagingArtifacts: "upload",
   Reporting: "report",
 };
 
@@ -50,6 +51,7 @@ export const attemptOracle: Oracle = {
     Killing: { GONE: true, FENCED: (before) => has(before, "outcome") },
     // This state only reads from disk and nothing is running, so there is nothing to stop.
     Salvaging: always("COLLECTED", "FAILED", "FENCED"),
+    SalvagingArtifacts: always("UPLOADED", "FAILED", "INTERRUPT", ...interruptible),
     Reporting: always("REPORTED", "FENCED"),
   },
   leadsTo: {
@@ -61,9 +63,13 @@ export const attemptOracle: Oracle = {
     STAGED: ["Starting"],
     STARTED: ["Executing"],
     EXIT: ({ event }) => [field(event, "exitCode") === 0 ? "Collecting" : "Salvaging"],
-    COLLECTED: ({ before, event }) => [
-      field(event, "artifacts") === 0 || before.phase === "Salvaging" ? "Reporting" : "Uploading",
-    ],
+    COLLECTED: ({ before, event }) => {
+      if (field(event, "artifacts") === 0) return ["Reporting"];
+      if (before.phase === "Collecting") return ["Uploading"];
+      const isUrgent = part(before, "kind") === "Cancelled" || part(before, "reason") === "PodDeleted";
+      const wasTried = part(before, "artifactRefs") !== undefined;
+      return [isUrgent || wasTried ? "Reporting" : "SalvagingArtifacts"];
+    },
     UPLOADED: ["Reporting"],
     FAILED: ({ before }) => [active.includes(before.phase) ? "Killing" : "Reporting"],
     // A session never runs on two Pods, so its processes are killed before the pause is reported.
@@ -90,9 +96,9 @@ export const attemptOracle: Oracle = {
       "it is claimed once": !effects.includes("claim") || before.phase === "Assigned",
       "only an exit or a completed kill leads from a process to a report":
         (!reports && after.phase !== "Salvaging") || !active.includes(before.phase) || event.type === "EXIT",
-      "what becomes of outputs changes no end":
-        before.phase !== "Salvaging" ||
-        !reports ||
+      "what becomes of outputs and artifacts changes no end":
+        !before.phase.startsWith("Salvaging") ||
+        event.type === "FENCED" ||
         ["kind", "reason", "exitCode"].every((name) => part(after, name) === part(before, name)),
       "a report has an outcome": !reports || has(after, "outcome"),
       "what is cancelled or out of time is killed before it is reported":

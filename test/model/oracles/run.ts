@@ -154,7 +154,10 @@ export const runOracle: Oracle = {
       "the history is bounded": attempts.length <= 10,
       "a success has exit code 0": after.phase !== "Succeeded" || after.exitCode === 0,
       "only a timeout ends as Timeout": (after.phase === "Timeout") === (after.reason === "Timeout"),
-      "artifacts only of a success": after.phase === "Succeeded" || !has(after, "artifactRefs"),
+      "artifacts are those of the last attempt, and are reported with its result":
+        !has(after, "artifactRefs") ||
+        (["Succeeded", "Failed", "Timeout"].includes(after.phase) &&
+          JSON.stringify(after.artifactRefs) === JSON.stringify(field(move.event, "artifactRefs"))),
       "outputs are those of the last attempt, and are told with its end":
         !has(after, "outputs") ||
         (terminal.includes(after.phase) &&

@@ -34,7 +34,7 @@ export const attemptSamples: Samples<AttemptEvent> = {
 };
 
 export const attemptWalk: Walk = {
-  minimumPaths: 411,
+  minimumPaths: 708,
   samples: attemptSamples,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as AttemptSnapshot;

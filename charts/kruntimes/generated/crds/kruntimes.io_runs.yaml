@@ -1405,7 +1405,7 @@ spec:
                     type: string
                     maxLength: 8192
                 artifactRefs:
-                  description: Artifacts that the Run stored.
+                  description: Artifacts that the last attempt stored, whether or not it succeeded.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: atomic

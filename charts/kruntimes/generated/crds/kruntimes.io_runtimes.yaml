@@ -496,6 +496,12 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 64
+                    maxArtifactBytes:
+                      description: Maximum number of bytes in one artifact, up to 128 GiB. A directory is measured compressed. The artifacts of one Run, and an unpacked directory, can have twice this size or 10 GiB, whichever is more. Defaults to 4 GiB.
+                      type: integer
+                      format: int64
+                      minimum: 1
+                      maximum: 137438953472
                     cacheBudgetBytes:
                       description: Maximum number of bytes that the compressed caches of this namespace can use in the store. The least recently used entries are deleted when the limit is exceeded. If 0, this Runtime keeps no caches in the store. Defaults to 2 GiB.
                       type: integer

@@ -4,7 +4,7 @@ import type { Job } from "./job.ts";
 
 /** The directory in the PersistentWorkspace where the agent puts the artifacts that a step can download. */
 const staging = ".krt-artifacts";
-/** The agent stores artifacts only when a Run succeeds. Those of a failed composite action wait here for the job's next Run. */
+/** Other jobs see only the artifacts of successful Runs. Those of a failed composite action wait here for the job's next Run. */
 const postponed = "postponed-artifacts";
 
 export function prepareArtifacts({ directories: { job }, root, inherited }: Job): void {
@@ -19,17 +19,16 @@ export function finishArtifacts(job: Job, hasSucceeded: boolean): void {
   const { directories, inherited, request } = job;
   rmSync(`${directories.job}/${staging}`, { recursive: true, force: true });
   if (hasSucceeded || request.native || inherited.KRUNTIME_ARTIFACTS_DIR === undefined) return;
-  const names = moveEntries(inherited.KRUNTIME_ARTIFACTS_DIR, `${directories.job}/${postponed}`);
-  if (request.task.phase !== "complete" || names.length === 0) return;
-  job.warn(`These artifacts were not stored, because the job's last step failed: ${names.join(", ")}`);
+  // No Run follows the job's last step, so the agent stores its artifacts as those of a failed step.
+  if (request.task.phase === "complete") return;
+  moveEntries(inherited.KRUNTIME_ARTIFACTS_DIR, `${directories.job}/${postponed}`);
 }
 
-function moveEntries(source: string, target: string): string[] {
+function moveEntries(source: string, target: string): void {
   const names = existsSync(source) ? readdirSync(source) : [];
   for (const name of names) {
     mkdirSync(target, { recursive: true });
     rmSync(`${target}/${name}`, { recursive: true, force: true });
     renameSync(`${source}/${name}`, `${target}/${name}`);
   }
-  return names;
 }

@@ -1,0 +1,32 @@
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import { pathTo } from "../browser/api.ts";
+import { useFetched } from "../live/fetched.ts";
+import type { FinishedStep } from "./step-reports.tsx";
+import { Artifacts } from "./values.tsx";
+
+interface Props {
+  readonly namespace: string;
+  readonly steps: readonly FinishedStep[];
+}
+
+/** Lists the files that failed steps stored. They are not artifacts of the job, so they are read from the steps' Runs. */
+export function FailedStepArtifacts({ namespace, steps }: Props) {
+  const failed = steps
+    .filter(({ step }) => step.phase === "Failed")
+    .map((one) => ({ ...one, path: pathTo("run-artifacts", namespace, one.log.runName) }));
+  const fetched = useFetched<ArtifactRef[]>(failed.map(({ path }) => path));
+  return (
+    <>
+      {failed.map(({ job, step, log, path }) => (
+        <Artifacts
+          key={path}
+          title={`Files of the failed step ${job.label} › ${step.title}`}
+          resource="runs"
+          namespace={namespace}
+          name={log.runName}
+          artifacts={(fetched.get(path)?.value ?? []).map((ref) => [ref.name, ref] as const)}
+        />
+      ))}
+    </>
+  );
+}
