@@ -176,6 +176,7 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
     description: "The contents of the artifact. The ETag header contains its digest.",
     mediaType: "*/*",
   };
+  const remainder = { description: "The rest of the artifact, for `Range: bytes=START-`.", mediaType: "*/*" };
   addRoute(
     gateway,
     {
@@ -183,7 +184,7 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
       url: `${root}/:name/artifacts/:artifact`,
       operationId: "getArtifact",
       summary: "Downloads an artifact of a task",
-      responses: { 200: contents },
+      responses: { 200: contents, 206: remainder },
     },
     (request, reply) =>
       asCaller(request, async (client) => {
@@ -201,7 +202,7 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
       operationId: "getWorkflowRunArtifact",
       summary: "Downloads an artifact of a WorkflowRun",
       query: Closed({ job: Type.Optional(Text("The job that stored the artifact, if several jobs use its name.")) }),
-      responses: { 200: contents },
+      responses: { 200: contents, 206: remainder },
     },
     (request, reply) =>
       asCaller(request, async (client) => {
@@ -214,18 +215,30 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
   );
 }
 
+/** A proxy can end a long download, so clients must be able to resume. Other ranges are ignored, as RFC 9110 allows. */
+function resumeOffset(headers: FastifyReply["request"]["headers"], { ref }: ArtifactEntry): number {
+  const start = Number(/^bytes=(\d{1,15})-$/.exec(headers.range ?? "")?.[1] ?? 0);
+  const isSameContent = [undefined, `"${ref.digest}"`].includes(headers["if-range"]?.toString());
+  return isSameContent && start < ref.sizeBytes ? start : 0;
+}
+
 async function sendArtifact(
   entry: ArtifactEntry,
   reply: FastifyReply,
   deps: { readonly client: Client; readonly clock: Clock },
 ): Promise<FastifyReply> {
-  const bytes = await readArtifact(deps, entry, goneOf(reply)).catch((error: unknown) => {
+  const start = resumeOffset(reply.request.headers, entry);
+  const bytes = await readArtifact(deps, entry, goneOf(reply), start).catch((error: unknown) => {
     if (!(error instanceof ArtifactNotReadableError)) throw error;
     const causes = [{ reason: artifactNotReadable, message: error.message }];
     throw new StatusError(failure(503, "ServiceUnavailable", error.message, { causes }), 1000, { cause: error });
   });
   const { sizeBytes, digest, contentType = "application/octet-stream" } = entry.ref;
-  reply.header("content-length", sizeBytes).header("etag", `"${digest}"`).type(contentType);
+  if (start > 0) reply.code(206).header("content-range", `bytes ${start}-${sizeBytes - 1}/${sizeBytes}`);
+  reply
+    .header("content-length", sizeBytes - start)
+    .header("etag", `"${digest}"`)
+    .type(contentType);
   await reply.send(Readable.from(bytes));
   return reply;
 }

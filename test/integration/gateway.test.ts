@@ -171,6 +171,10 @@ test("a task is submitted, waited for and read: outputs, exit code, artifacts", 
     code: 200,
     text: "hi\n",
   });
+  const resume = (headers: object) =>
+    ask(`${tasks}/${task.name}/artifacts/a.txt`, { method: "GET", headers: { range: "bytes=1-", ...headers } });
+  expect(await resume({})).toMatchObject({ code: 206, text: "i\n", headers: { "content-range": "bytes 1-2/3" } });
+  expect(await resume({ "if-range": '"other"' })).toMatchObject({ code: 200, text: "hi\n" });
   expect((await ask(`${tasks}/${task.name}/artifacts/b`, { method: "GET" })).json().message).toContain(
     "available artifacts: a.txt",
   );

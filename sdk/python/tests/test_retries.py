@@ -119,6 +119,13 @@ def test_a_download_is_retried_and_verified_whatever_became_of_its_etag(
     assert [file.read_text() for file in tmp_path.iterdir()] == ["whole"]
 
 
+def test_a_download_resumes_for_as_long_as_it_makes_progress(client: Client, tmp_path: Path) -> None:
+    broken = {"content-length": "99"}
+    with serving((200, broken, "wh"), (206, broken, "ol"), (206, {"etag": f'"{DIGEST}"'}, "e")) as (url, _, _):
+        client(url, "download", "a", "f", tmp_path / "f", retry_timeout=0)
+    assert (tmp_path / "f").read_text() == "whole"
+
+
 def test_a_large_run_whose_pages_are_forbidden_does_not_break_a_list(client: Client) -> None:
     status = {"phase": "Running", "jobs": {}, "jobDetails": {"pages": ["jobs-0"], "recent": "[]"}}
     run = {"metadata": {"name": "a", "namespace": "default", "uid": "u", "creationTimestamp": ""}, "status": status}

@@ -89,8 +89,9 @@ export function readArtifact(
   deps: Pick<ArtifactsDeps, "client" | "clock">,
   entry: ArtifactEntry,
   signal?: AbortSignal,
+  start = 0,
 ): Promise<AsyncIterable<Uint8Array>> {
-  return open(deps, entry, 0, 0, { signal });
+  return open(deps, entry, start, 0, { signal });
 }
 
 async function refuseExisting({ files }: ArtifactsDeps, path: string, { overwrite }: DownloadOptions): Promise<void> {

@@ -180,3 +180,14 @@ test("a download continues after a broken connection and after a response that e
   await client.download({ name: "a", artifacts }, "f", `${directory}/f`);
   expect(await readFile(`${directory}/f`, "utf8")).toBe("abcdef");
 });
+
+test("a download requests only the missing bytes, and continues for as long as it makes progress", async () => {
+  const directory = await mkdtemp(`${tmpdir()}/krt-download-`);
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const { url, asked } = await serve([200, {}, "ab"], [206, {}, "cd"], [206, {}, "ef"]);
+  await using client = connectGateway({ url, token: "secret", retryTimeoutMs: 0 });
+  const artifacts = [{ name: "f", type: "File", sizeBytes: 6, digest: `sha256:${sha256("abcdef")}` }] as const;
+  await client.download({ name: "a", artifacts }, "f", `${directory}/f`);
+  expect(await readFile(`${directory}/f`, "utf8")).toBe("abcdef");
+  expect(asked.map(({ headers }) => headers.range)).toEqual([undefined, "bytes=2-", "bytes=4-"]);
+});

@@ -105,15 +105,23 @@ export class TaskApi {
     const file = await systemDownloadFiles.openPartial(to, this.#deps.random.uuid());
     try {
       const download = await Download.begin(ref, file);
-      await this.#retry(async () => {
-        await download.receive(async (start) => skip(this.#bytes({ method: "GET", path }), start));
-        if (!download.complete) throw new TransportError(`the download of artifact ${ref.name} ended early`);
-      });
+      while (!download.complete) await this.#retry(() => this.#receiveMore(download, path, ref.name));
       await download.verify();
       await file.finish(ref);
     } catch (error) {
       await file.discard();
       throw error;
+    }
+  }
+
+  /** Succeeds if any bytes arrive, so that the time for retries does not limit the size of a download. */
+  async #receiveMore(download: Download, path: string, name: string): Promise<void> {
+    const before = download.size;
+    try {
+      await download.receive(async (start) => this.#bytes({ method: "GET", path }, start));
+      if (!download.complete) throw new TransportError(`the download of artifact ${name} ended early`);
+    } catch (error) {
+      if (!(error instanceof TransportError) || download.size === before) throw error;
     }
   }
 
@@ -137,11 +145,12 @@ export class TaskApi {
     return json(this.#bytes(request)) as Promise<T>;
   }
 
-  async *#bytes(request: GatewayRequest): AsyncGenerator<Uint8Array> {
+  async *#bytes(request: GatewayRequest, start = 0): AsyncGenerator<Uint8Array> {
     const { gateway } = this.#deps;
-    const { body } = await gateway.send({ ...request, idleTimeoutMs });
+    const headers = { ...request.headers, ...(start > 0 && { range: `bytes=${start}-` }) };
+    const { code, body } = await gateway.send({ ...request, headers, idleTimeoutMs });
     try {
-      yield* body;
+      yield* code === 206 ? body : skip(body, start);
     } catch (error) {
       request.signal?.throwIfAborted();
       throw new TransportError(`the connection to the gateway at ${gateway.url} broke`, { cause: error });
@@ -149,7 +158,7 @@ export class TaskApi {
   }
 }
 
-/** The gateway always sends an artifact from its first byte. */
+/** An older gateway or a proxy can ignore the range, and send an artifact from its first byte. */
 async function* skip(chunks: AsyncIterable<Uint8Array>, bytes: number): AsyncGenerator<Uint8Array> {
   let left = bytes;
   for await (const chunk of chunks) {

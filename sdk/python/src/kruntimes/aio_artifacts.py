@@ -7,6 +7,7 @@ import os
 import uuid
 from collections.abc import Iterator, Mapping
 from contextlib import aclosing, contextmanager, suppress
+from dataclasses import replace
 from typing import Any, BinaryIO
 
 from . import requests
@@ -98,21 +99,37 @@ def _replacing(path: Path) -> Iterator[_Download]:
 
 
 async def _from_gateway(api: AsyncApi, request: Request, file: _Download, retry: bool = True) -> str | None:
-    """Returns the digest that the gateway announced."""
+    """Resumes after a broken connection, and returns the digest that the gateway announced."""
+    digest: str | None = None
+    furthest = 0
 
-    async def attempt(request: Request) -> str | None:
+    async def attempt(request: Request) -> bool:
+        """Returns whether the download is complete. Progress is not a failure, so the retry timeout does not limit the size."""
+        nonlocal digest, furthest
+        furthest = max(furthest, file.size)
+        if file.size > 0:
+            request = replace(request, headers={**request.headers, "range": f"bytes={file.size}-"})
         try:
             async with api.stream(request, timeout=IDLE_TIMEOUT) as response:
-                file.restart()
+                if response.status_code != 206:
+                    file.restart()
+                digest = requests.digest_in_etag(response)
                 async for chunk in response.aiter_bytes():
                     file.write(chunk)
-                return requests.digest_in_etag(response)
+                return True
         except StatusError as error:
             if error.reason == ARTIFACT_NOT_READABLE:
                 raise ArtifactNotReadableError(str(error)) from error
             raise
+        except TransportError:
+            if file.size <= furthest:
+                raise
+            return False
 
-    return await (api.retry(attempt, request) if retry else attempt(request))
+    is_complete = False
+    while not is_complete:
+        is_complete = await (api.retry(attempt, request) if retry else attempt(request))
+    return digest
 
 
 async def _from_pods(api: AsyncApi, ref: Mapping[str, Any], holder: Mapping[str, str], gateway_request: Request, file: _Download) -> None:
