@@ -13,6 +13,7 @@ const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   actions: () => import("./actions.ts"),
   archive: () => import("./archive.ts"),
   argo: () => import("./argo.ts"),
+  artifacts: () => import("./artifacts.ts"),
   console: () => import("./console.ts"),
   containment: () => import("./containment.ts"),
   e2b: () => import("./e2b.ts"),

@@ -55,6 +55,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "controllers/persistent-workspace/**",
     "runtime/{snapshots,agent/storage}/**",
   ],
+  "large-artifacts": [...long("large-artifacts"), "{lib/stores,runtime/artifacts}/**", "docs/concepts/large-data.md"],
   placement: [
     ...long("placement"),
     "controllers/{scheduler,persistent-workspace,workflow-run/job}/**",

@@ -22,7 +22,11 @@ interface Values {
  * Runs `install.sh` for a new namespace, and returns the namespace's name. It uses the images that the test setup has
  * built. The `install` suite tests the command that builds and pushes them.
  */
-export async function install(purpose: string, { runtimes = {}, platform = {} }: Values): Promise<string> {
+export async function install(
+  purpose: string,
+  { runtimes = {}, platform = {} }: Values,
+  prepareNamespace?: (namespace: string) => Promise<void>,
+): Promise<string> {
   await using shell = await PageShell.open({}, {});
   await shell.run(`export KUBECONFIG='${inject("kubeconfig")}' PATH='${inject("programs")}':"$PATH"`);
   const isReused = keepsInstallation && (await isPrepared());
@@ -33,6 +37,7 @@ export async function install(purpose: string, { runtimes = {}, platform = {} }:
     await shell.run("kubectl wait --for=delete namespace/kruntimes --timeout=5m");
   }
   const { name: namespace } = await testNamespace(purpose);
+  await prepareNamespace?.(namespace);
   await shell.writeFile("store.json", JSON.stringify({ artifacts: { included: { image: { repository, tag } } } }));
   await shell.writeFile("runtimes.json", JSON.stringify(runtimes));
   await shell.writeFile("platform.json", JSON.stringify(platform));

@@ -1,12 +1,14 @@
 /** A user inspects a failed job, fixes it, and continues it from the failed step. */
+
+import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { recordedExecs } from "#api/exec-records.ts";
 import { labels } from "#api/labels.ts";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { readLargeDataRecipe } from "#test/support/large-data-recipe.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
@@ -146,4 +148,18 @@ test("--ignore-cleanup continues after a step that only collected a report", asy
   expect((await retry("--ignore-cleanup")).err).toContain("requires --from-failed-step");
   await retry("--from-failed-step", "--ignore-cleanup");
   expect(await ended("report", 2)).toMatchObject({ phase: "Succeeded" });
+});
+
+test("the manual's recipe for a shared claim keeps its folder for a Retry, and removes it after a success", async () => {
+  const volume = await mkdtemp(`${tmpdir()}/krt-shared-`);
+  onTestFinished(() => rm(volume, { recursive: true }));
+  const { run } = await readLargeDataRecipe();
+  const jobs = JSON.parse(JSON.stringify(run.spec.jobs).replaceAll("/data/", `${volume}/`));
+  jobs.count.steps.push({ run: "test ${{ run.attempt }} = 2" });
+  await cluster.create(workflowRuns, workflowRun("shared", jobs));
+  await ended("shared", 1);
+  expect(await readdir(volume)).toHaveLength(1);
+  await krt("workflow", "retry", "shared");
+  expect((await ended("shared", 2))?.jobs?.count?.steps?.[0]?.outputs).toEqual({ rows: "1000" });
+  expect(await readdir(volume)).toEqual([]);
 });

@@ -238,3 +238,12 @@ test.each(["on", "true"])(
     expect(await suspended()).toEqual([undefined, undefined]);
   },
 );
+
+test("the report of a failed step can be downloaded from the run's page", async () => {
+  const step = { name: "unit", run: 'echo red > "$KRUNTIME_ARTIFACTS_DIR/junit.xml"; exit 1' };
+  await world.cluster.create(workflowRuns, workflowRun("junit", { test: job([], step) }));
+  const page = await open("workflowruns/junit");
+  const download = page.waitForEvent("download");
+  await region(page, "Files of the failed step test › unit").getByRole("link", { name: "junit.xml" }).click();
+  expect(await readFile(await (await download).path(), "utf8")).toBe("red\n");
+});
