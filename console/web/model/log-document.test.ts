@@ -43,3 +43,12 @@ test("each attempt of a retried Run has a marker, and does not continue the prev
   expect(log.lines[2]?.group).toBeUndefined();
   expect(layOut(log)).toMatchObject({ attemptStarts: new Set([1, 3]), rows: [0, 2, 4] });
 });
+
+test("an endless log keeps its beginning, its end and its line numbers, and marks the gap", () => {
+  const log = new LogDocument(1000);
+  for (let n = 1; n <= 5000; n++) log.read({ stream: "stdout", time: "", attempt: 1, message: `line ${n}` });
+  expect(log.lines.length).toBeLessThan(150);
+  expect([1, 2500, 5000].map((number) => log.lineAt(number)?.text)).toEqual(["line 1", undefined, "line 5000"]);
+  const notices = log.lines.filter(({ stream }) => stream === "system");
+  expect(notices.map(({ text }) => Number.parseInt(text, 10))).toEqual([log.count - (log.lines.length - 1)]);
+});

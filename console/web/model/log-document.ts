@@ -21,8 +21,12 @@ const prefixes: Readonly<Partial<Record<WorkflowCommand["name"], string>>> = {
   debug: "Debug: ",
 };
 
+/** A log that is followed has no size limit, so the page drops its middle. This is above the size of any stored attempt. */
+const defaultMaxCharacters = 64 * 1024 * 1024;
+
 /** The lines of a growing log, with their groups and errors. */
 export class LogDocument {
+  /** In the order of their numbers, which have a gap if the log is too long. */
   readonly lines: ShownLine[] = [];
   /** The number of the first `::error::` line. */
   firstError: number | undefined;
@@ -31,6 +35,24 @@ export class LogDocument {
   readonly #commands = new CommandReader();
   readonly #groupsWithErrors = new Set<number | undefined>();
   #openGroup: number | undefined;
+  readonly #maxCharacters: number;
+  #characters = 0;
+  /** The index of the line that marks the gap. */
+  #gapIndex: number | undefined;
+
+  constructor(maxCharacters = defaultMaxCharacters) {
+    this.#maxCharacters = maxCharacters;
+  }
+
+  /** The number of lines, including those in the gap. */
+  get count(): number {
+    return this.lines.at(-1)?.number ?? 0;
+  }
+
+  lineAt(number: number): ShownLine | undefined {
+    const line = this.lines[this.#indexOf(number)];
+    return line?.number === number ? line : undefined;
+  }
 
   read(record: LogPiece): void {
     const line = this.#reader.read(record);
@@ -40,7 +62,7 @@ export class LogDocument {
     const name = command?.name;
     const group = isOutput && name !== "group" ? this.#openGroup : undefined;
     const display = command === undefined ? line.text : `${prefixes[command.name] ?? ""}${annotationText(command)}`;
-    this.lines[line.number - 1] = { ...line, command: name, display, group };
+    this.#put({ ...line, command: name, display, group });
     if (name === "group" || name === "endgroup") this.#openGroup = name === "group" ? line.number : undefined;
     if (name === "error") {
       this.firstError ??= line.number;
@@ -58,9 +80,45 @@ export class LogDocument {
 
   /** A group starts out folded, unless it contains an error or has not ended. */
   isOpenByDefault(group: number): boolean {
+    // A group whose first line is in the gap could not be unfolded.
+    if (this.#gapIndex !== undefined && this.lineAt(group)?.command !== "group") return true;
     return group === this.#openGroup || this.#groupsWithErrors.has(group);
   }
+
+  #indexOf(number: number): number {
+    return number > this.count ? this.lines.length : partitionPoint(this.lines, (line) => line.number < number);
+  }
+
+  #put(line: ShownLine): void {
+    const index = this.#indexOf(line.number);
+    const replaced = this.lines[index];
+    if (index === this.#gapIndex || (replaced !== undefined && replaced.number !== line.number)) return;
+    this.lines[index] = line;
+    this.#characters += sizeOf(line) - sizeOf(replaced);
+    if (this.#characters > this.#maxCharacters) this.#dropMiddle();
+  }
+
+  /** Keeps the first quarter of the limit, and replaces the next quarter with a notice. */
+  #dropMiddle(): void {
+    const afterQuarter = (from: number): number => {
+      let index = from;
+      for (let size = 0; size < this.#maxCharacters / 4 && index < this.lines.length - 1; index++)
+        size += sizeOf(this.lines[index]);
+      return index;
+    };
+    this.#gapIndex ??= afterQuarter(0);
+    const end = afterQuarter(this.#gapIndex + 1);
+    const first = this.lines[this.#gapIndex];
+    const next = this.lines[end];
+    if (first === undefined || next === undefined) return;
+    const text = `${next.number - first.number} lines are omitted here: the log is too long to show in full`;
+    const notice: ShownLine = { ...first, stream: "system", text, display: text, command: undefined, group: undefined };
+    this.lines.splice(this.#gapIndex, end - this.#gapIndex, notice);
+    this.#characters = this.lines.reduce((sum, line) => sum + sizeOf(line), 0);
+  }
 }
+
+const sizeOf = (line: ShownLine | undefined): number => (line === undefined ? 0 : line.text.length + 1);
 
 /** The lines that are not folded away, and where each of them starts. */
 export interface LogLayout {

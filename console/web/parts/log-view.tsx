@@ -47,7 +47,7 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
 
   const isOpen = (group: number) => toggled.get(group) ?? content.isOpenByDefault(group);
   const setOpen = (group: number, open: boolean) => setToggled((before) => new Map(before).set(group, open));
-  const numberColumns = String(content.lines.length).length + 4;
+  const numberColumns = String(content.count).length + 4;
   const gutter = numberColumns + (showsTimestamps.value ? timestampColumns : 0) + 1;
   const wrapAt = wrapsLines.value ? Math.max(1, columns - gutter) : Number.POSITIVE_INFINITY;
   const { lines, rows, attemptStarts } = useMemo(
@@ -60,7 +60,7 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
 
   const reveal = (number: number | undefined) => {
     if (number === undefined) return;
-    const group = content.lines[number - 1]?.group;
+    const group = content.lineAt(number)?.group;
     followsEnd.current = false;
     if (group !== undefined) setOpen(group, true);
     setCursor({ number });
@@ -92,7 +92,7 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
     if (!wasTouched.current) scrollToCursor();
   }, [height, wrapAt]);
 
-  const linked = line !== undefined && content.lines.length >= line ? line : undefined;
+  const linked = line !== undefined && content.count >= line ? line : undefined;
   useLayoutEffect(() => reveal(linked), [linked]);
   useScrollToLog(box, linked);
   const firstError = firstErrorOf(log, failed);
@@ -101,7 +101,7 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
   }, [firstError]);
   useLayoutEffect(() => reveal(hits[0]), [search]);
 
-  const current = cursor && content.lines[cursor.number - 1];
+  const current = cursor && content.lineAt(cursor.number);
   const onKeyDown = (event: KeyboardEvent) => {
     const from = cursor === undefined ? indexAt(scrollTop) : indexOfLine(cursor.number);
     const by = cursor === undefined ? 0 : 1;
@@ -124,7 +124,7 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
   };
 
   const hit = hits.indexOf(cursor?.number ?? 0);
-  const count = content.lines.length;
+  const count = content.count;
   const isLive = !log.ended && log.error === undefined && outage.value === undefined;
   const counted = search === "" ? `${count} line${count === 1 ? "" : "s"}` : `${hit + 1} of ${hits.length}`;
   const first = Math.max(0, indexAt(scrollTop) - spareLines);
