@@ -38,6 +38,8 @@ export const agentVersions = {
   exactWorkspaces: 8,
   /** Keeps the included store running for a workspace whose save is only expected. */
   expectedSaves: 8,
+  /** Keeps a copy of each log in the Pod even if the Runtime stores no logs. */
+  logCopies: 8,
   current: 8,
 } as const;
 

@@ -19,14 +19,14 @@ test.for<[object, object[]]>([
 });
 
 test("the Pod's ephemeral storage is the sum of its containers' limits, without the space for logs", () => {
-  const resources = { limits: { "ephemeral-storage": "1G" } };
+  const resources = { limits: { "ephemeral-storage": "2G" } };
   const containers = [
     { name: "runtime", resources, volumeMounts: [{ name: "cache", mountPath: "/cache" }] },
     { name: "proxy", resources },
   ];
   expect(budgetsOf({}, { containers, volumes: [{ name: "cache", emptyDir: { sizeLimit: "5M" } }] })).toMatchObject([
     { paths: ["/cache"], bytes: 5e6 },
-    { paths: ["/", "/kruntimes", "/workspace", "/cache"], bytes: 2e9 - 50 * 2 ** 20 },
-    { paths: ["/"], bytes: 1e9 },
+    { paths: ["/", "/kruntimes", "/workspace", "/cache"], bytes: 4e9 - 200 * 2 ** 20 },
+    { paths: ["/"], bytes: 2e9 },
   ]);
 });

@@ -8,8 +8,11 @@ import type { Container, PodSpec, Volume } from "#kube/builtin.ts";
 import { stableJson } from "#util/json.ts";
 import { type ClusterSettings, platformContainer } from "./on-cluster.ts";
 
-/** The executor cannot see container logs, which count as ephemeral storage. By default, the kubelet keeps five files of 10 MiB. */
-const logBytes = 50 * 2 ** 20;
+/**
+ * The executor cannot see logs, which count as ephemeral storage. By default, the kubelet keeps five files of 10 MiB.
+ * The rest is for the agent's copies of finished logs and of two long running logs.
+ */
+const logBytes = 200 * 2 ** 20;
 
 export function limitArgs(spec: RuntimeSpec, cluster: ClusterSettings | undefined): string[] {
   const budgets = cluster === undefined ? [] : storageBudgets(spec, cluster);

@@ -163,7 +163,8 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
             ...(cacheBudget === undefined ? [] : [`--cache-budget=${cacheBudget}`]),
             ...(settings.sweepIntervalMs === undefined ? [] : [`--sweep-interval=${settings.sweepIntervalMs}ms`]),
           ]),
-      ...(keepsLogs(runtime) ? [`--log-spool=${logSpool}`, `--log-budget=${logBudgetOf(runtime.spec)}`] : []),
+      `--log-spool=${logSpool}`,
+      `--log-budget=${logBudgetOf(runtime.spec)}`,
       ...(installation ? [`--installation=${installation.namespace}/${installation.name}`] : []),
       `--service-port=${podPorts.services}`,
       ...(listed.length === 0 ? [] : [`--references=${referencePaths.root}`]),
@@ -182,7 +183,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
       mount(podVolumes.workspace, podPaths.workspace),
       mount(podVolumes.socket, podPaths.socket),
       ...(store?.mounts ?? []),
-      ...(keepsLogs(runtime) ? [mount(podVolumes.logSpool, logSpool)] : []),
+      mount(podVolumes.logSpool, logSpool),
       ...listed.map((one) => one.mount),
       ...(cluster ? agentOnCluster.mounts : []),
     ],
@@ -242,7 +243,7 @@ function volumes(runtime: Runtime): Volume[] {
     { name: podVolumes.workspace, [source[0]]: source[1] },
     { name: podVolumes.executor, emptyDir: {} },
     { name: podVolumes.socket, emptyDir: {} },
-    ...(keepsLogs(runtime) ? [{ name: podVolumes.logSpool, emptyDir: {} }] : []),
+    { name: podVolumes.logSpool, emptyDir: {} },
   ];
   const store = storeAccess(runtime.spec.artifactStore)?.volumes ?? [];
   return [...made, ...store, ...references(runtime.spec).map((one) => one.volume)];

@@ -1,53 +1,82 @@
 import { createGunzip } from "node:zlib";
+import { partBegunBy } from "#api/log-parts.ts";
 import { encodeRecord, linePrefix, maxLineBytes } from "#api/log-record.ts";
+import { RecordLine } from "#api/record-line.ts";
 import { asError } from "#kube/outcome.ts";
 import { through } from "#stores/streams.ts";
 import { timestamp } from "#util/time.ts";
-import { type AgentLog, type KeptAttempts, type LogLine, LogUnavailableError, type Position } from "../logs/ports.ts";
+import {
+  type AgentLog,
+  copyUid,
+  type KeptAttempts,
+  type LogLine,
+  LogUnavailableError,
+  type Position,
+} from "../logs/ports.ts";
 
-/** Fetches the gzip-compressed lines of an attempt, or undefined if none were stored. */
-export type FetchAttempt = (attempt: number, signal: AbortSignal) => Promise<AsyncIterable<Uint8Array> | undefined>;
+/** Fetches the gzip-compressed lines of an attempt, or undefined if none were stored. It may omit earlier parts. */
+export type FetchAttempt = (
+  attempt: number,
+  signal: AbortSignal,
+  firstPart: number,
+) => Promise<AsyncIterable<Uint8Array> | undefined>;
 
 /** A backward read holds this many characters of an attempt at a time, because gzip can only be read from the beginning. */
 const windowSize = 2 * 1024 * 1024;
 /** Twice the amount that an agent stores per attempt. The owner of a store can put anything in it. */
 const maxAttemptBytes = 64 * 1024 * 1024;
 
+/** More lines than a part can have. Each part counts as this many, so positions do not depend on earlier parts. */
+const linesPerPart = 1_000_000;
+
 /** A position is `ATTEMPT.LINES`, which means after that many lines of the attempt. */
 const numbersOf = (position: Position) => position.split(".").map((text) => Number(text) || 0);
 
-/** Presents the stored attempts as one complete log that never grows. Returns undefined if none of them was stored. */
+/** Presents the copies of attempts as one log, which cannot be followed. Returns undefined if there are no copies. */
 export async function keptLog(
   wanted: KeptAttempts,
   fetch: FetchAttempt,
   signal: AbortSignal,
 ): Promise<AgentLog | undefined> {
-  const { runUid, pod, from, to, endedMs = 0 } = wanted;
+  const { runUid, pod, from, to, endedMs } = wanted;
   if (!(await hasAny(wanted, fetch, signal))) return undefined;
   const closed = new AbortController();
   const reading = AbortSignal.any([signal, closed.signal]);
   const prefix = linePrefix(runUid);
 
-  function notKept(attempt: number): string {
-    const message = `no log is stored for attempt ${attempt}: either the program printed nothing, or Pod ${pod} could not store the log in time`;
-    return encodeRecord({
-      run: runUid,
-      attempt,
-      seq: 1,
-      time: timestamp(endedMs),
-      stream: "system",
-      message,
-    }).trimEnd();
+  function notice(attempt: number, seq: number, message: string, time = timestamp(endedMs ?? 0)): string {
+    return encodeRecord({ run: runUid, attempt, seq, time, stream: "system", message }).trimEnd();
+  }
+
+  /** Yields the lines of an attempt, followed by a notice if the attempt has ended and its copy is incomplete. */
+  async function* linesOf(attempt: number, firstPart: number): AsyncGenerator<string[]> {
+    const hasEnded = attempt < to || endedMs !== undefined;
+    const bytes = await fetch(attempt, reading, firstPart);
+    if (bytes === undefined) {
+      const message = `no log is stored for attempt ${attempt}: either the program printed nothing, or Pod ${pod} could not store the log in time`;
+      if (hasEnded) yield [notice(attempt, 1, message)];
+      return;
+    }
+    let lastLine = "";
+    for await (const texts of linesIn(bytes)) {
+      lastLine = texts.at(-1) ?? lastLine;
+      yield texts;
+    }
+    const record = RecordLine.read(lastLine).at(-1);
+    if (!hasEnded || record?.attempt !== attempt || record.last) return;
+    const message = `later output may be missing: Pod ${pod} did not store the end of this log`;
+    yield [notice(attempt, record.seq + 1, message, record.time)];
   }
 
   /** Yields the lines of an attempt between two positions. */
   async function* between(attempt: number, first: number, last: number): AsyncGenerator<LogLine[]> {
     try {
-      const bytes = await fetch(attempt, reading);
       let count = 0;
-      for await (const texts of bytes === undefined ? [[notKept(attempt)]] : linesIn(bytes)) {
+      for await (const texts of linesOf(attempt, Math.floor(first / linesPerPart))) {
         const lines: LogLine[] = [];
         for (const text of texts) {
+          const part = partBegunBy(text);
+          if (part !== undefined) count = Math.max(count, part * linesPerPart);
           const at = count++;
           if (at >= first && at < last && text.startsWith(prefix))
             lines.push({ text, begin: `${attempt}.${at}`, end: `${attempt}.${count}` });
@@ -80,9 +109,20 @@ export async function keptLog(
   }
 
   return {
-    podUid: "kept",
+    podUid: copyUid,
     lastAttempt: to,
-    newest: async () => ({ end: `${to + 1}.0`, batches: backwards() }),
+    async newest() {
+      const older = backwards();
+      if (endedMs !== undefined) return { end: `${to + 1}.0`, batches: older };
+      // The copy still grows, so its end is after the newest line that this read has seen.
+      const next = await older.next();
+      const newest: readonly LogLine[] = next.done ? [] : next.value;
+      async function* batches(): AsyncGenerator<readonly LogLine[]> {
+        yield newest;
+        yield* older;
+      }
+      return { end: newest.at(-1)?.end, batches: batches() };
+    },
     has: async () => true,
     async *forwards(_run, position) {
       const [begun = 0, line = 0] = numbersOf(position ?? "");
@@ -102,7 +142,8 @@ async function hasAny({ from, to }: KeptAttempts, fetch: FetchAttempt, signal: A
   const known = new AbortController();
   try {
     for (let attempt = to; attempt >= from; attempt--) {
-      if ((await fetch(attempt, AbortSignal.any([signal, known.signal]))) !== undefined) return true;
+      if ((await fetch(attempt, AbortSignal.any([signal, known.signal]), Number.MAX_SAFE_INTEGER)) !== undefined)
+        return true;
     }
     return false;
   } finally {

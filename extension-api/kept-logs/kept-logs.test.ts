@@ -102,6 +102,15 @@ test("an unresponsive agent is abandoned", async () => {
   await expect(open()).rejects.toThrow("the artifact store did not respond");
 });
 
+test("the next page does not wait again for an agent on a lost node", async () => {
+  const { open, clock, links } = await agents(
+    (response): void => void (links.at(-1)?.name === "p4" ? clock.advance(15_000) : response.end(kept())),
+  );
+  await open();
+  await open();
+  expect(links.map(({ name }) => name)).toEqual(["p4", "p1", "p1"]);
+});
+
 test("a log that spans many windows is read backwards in full", async () => {
   const texts = Array.from({ length: 700 }, (_, n) => `${n}`.padEnd(8000));
   const stored = gzipSync(texts.map((text) => record("u", text)).join(""));

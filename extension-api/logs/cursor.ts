@@ -17,6 +17,11 @@ export interface LogPosition {
    * The delivered stream offsets of `attempt`, needed because a restarted agent repeats output. Absent if nothing was delivered.
    */
   readonly ends?: StreamEnds;
+  /**
+   * Set if records after `at` were already delivered from the other copy of the log. It is the number of the last record
+   * that was skipped for that reason, or 0. It is not part of a cursor.
+   */
+  readonly skipped?: number;
 }
 
 export interface PodPosition {

@@ -1,5 +1,7 @@
 import type { LogRecord } from "#api/log-record.ts";
 
+type Numbered = Pick<LogRecord, "attempt" | "seq"> & { readonly count?: number };
+
 /** Detects missing records. The beginning of a log never counts as a gap. */
 export class Gaps {
   #attempt: number;
@@ -12,15 +14,23 @@ export class Gaps {
   }
 
   /** Takes the next record, or the last record of a group, and returns how many records are missing before it. */
-  before({ attempt, seq, count = 1 }: Pick<LogRecord, "attempt" | "seq"> & { readonly count?: number }): number {
+  before(record: Numbered): number {
+    const missing = this.peek(record);
+    this.#attempt = record.attempt;
+    this.#seq = record.seq;
+    return missing;
+  }
+
+  /** Like {@link before}, but does not take the record. */
+  peek({ attempt, seq, count = 1 }: Numbered): number {
     const last = attempt === this.#attempt ? this.#seq : 0;
-    this.#attempt = attempt;
-    this.#seq = seq;
     // A restarted agent counts from 1 again.
     return last === undefined ? 0 : Math.max(0, seq - count - last);
   }
 }
 
-/** The system message that replaces missing records. */
-export const missingRecords = (missing: number) =>
-  `${missing} ${missing === 1 ? "record is" : "records are"} missing here: the node removed them before they were read`;
+/** The system message that replaces missing records. @param isCopy whether they are missing from the agent's copy */
+export function missingRecords(missing: number, isCopy = false): string {
+  const why = isCopy ? "the log was too long to keep in full" : "the node removed them before they were read";
+  return `${missing} ${missing === 1 ? "record is" : "records are"} missing here: ${why}`;
+}

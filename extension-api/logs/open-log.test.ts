@@ -13,7 +13,8 @@ test.each([
   { pod: 10, kept: true, read: "pod" },
   { pod: 11, kept: true, read: "kept" },
   { pod: undefined, kept: true, read: "kept" },
-  { pod: 11, kept: true, isOpen: true, read: "pod" },
+  { pod: 11, kept: true, isOpen: true, read: "kept" },
+  { pod: 11, kept: true, isOpen: true, follows: true, read: "pod" },
   { pod: 11, kept: false, read: "pod" },
   { pod: 11, kept: down, read: "pod" },
   { pod: gone, kept: true, read: "kept" },
@@ -24,7 +25,7 @@ test.each([
   { pod: gone, kept: down, required: true, read: down },
 ])(
   "the most complete log is read, and no other stays open (%#)",
-  async ({ pod, kept, read, isOpen = false, required = false }) => {
+  async ({ pod, kept, read, isOpen = false, follows = false, required = false }) => {
     const open = new Set<string>();
     async function logOf(podUid: string, state: unknown) {
       if (state instanceof Error) throw state;
@@ -40,7 +41,7 @@ test.each([
       kept: { open: async () => (kept ? logOf("kept", kept) : undefined) },
     };
     const view = { isOpen: () => isOpen } as unknown as RunView;
-    const opened = openLog(sources, view, { ...segment, required }, false, new AbortController().signal);
+    const opened = openLog(sources, view, { ...segment, required }, follows, new AbortController().signal);
     expect(
       await opened.then(
         ({ podUid }) => podUid,

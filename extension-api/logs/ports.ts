@@ -58,6 +58,9 @@ export interface Newest {
   readonly batches: AsyncIterable<readonly LogLine[]>;
 }
 
+/** The `podUid` of a log from {@link KeptLogs}. */
+export const copyUid = "kept";
+
 /** The log of one agent. */
 export interface AgentLog {
   readonly podUid: string;
@@ -137,7 +140,7 @@ export class TooSlowError extends Error {
   override readonly name = "TooSlowError";
 }
 
-/** The logs of finished attempts, as stored in their Runtime's artifact store. */
+/** The agents' copies of logs, which are in the attempt's Pod or in the Runtime's artifact store. */
 export interface KeptLogs {
   /**
    * @returns undefined if none of the attempts was stored, or no Pod is available to read them
@@ -154,6 +157,6 @@ export interface KeptAttempts {
   readonly pod: string;
   readonly from: number;
   readonly to: number;
-  /** When the last of them ended, in milliseconds since the epoch. */
+  /** When the last of them ended, in milliseconds since the epoch. Undefined while it is running. */
   readonly endedMs: number | undefined;
 }

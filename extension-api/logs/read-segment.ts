@@ -40,7 +40,8 @@ export async function* readSegment(
   }: LogPosition = from === start.attempt ? start : { attempt: from, seq: 0 };
   let reached = position;
   // The position belongs to the other copy of the log (the Pod's or the stored copy), so locate it by record numbers.
-  let passed = position === undefined && start.at !== undefined ? 0 : seq;
+  const isFromOtherCopy = position === undefined && start.at !== undefined;
+  let passed = isFromOtherCopy ? 0 : (start.skipped ?? seq);
   let isSeeking = passed < seq;
   const logPosition = (): LogPosition =>
     logPositionOf(attempt, seq, ends, reached === undefined ? undefined : { pod, position: reached });
@@ -68,6 +69,8 @@ export async function* readSegment(
         if (index === records.length - 1) reached = line.end;
         if (record.attempt < from) continue;
         isSeeking &&= record.attempt === from && record.seq > passed && record.seq <= seq;
+        // The records to skip may never arrive, and a restarted agent counts from 1 again, beginning with a notice.
+        isSeeking &&= !(start.skipped !== undefined && record.seq === 1 && record.stream === "system");
         passed = record.seq;
         if (isSeeking) continue;
         if (record.attempt !== attempt) ends = nothingDelivered;
@@ -81,7 +84,7 @@ export async function* readSegment(
     if (beyond) break;
     reached = end ?? reached;
   }
-  return logPosition();
+  return isSeeking ? { ...logPosition(), skipped: passed } : logPosition();
 }
 
 /** The newest records of a segment. */

@@ -4,13 +4,15 @@ import type { RecordLine } from "#api/record-line.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { parseTime, timestamp } from "#util/time.ts";
+import { Backfill } from "./backfill.ts";
 import { type LogPosition, start } from "./cursor.ts";
 import { expired, statusErrorOf, statusOf } from "./errors.ts";
 import { FinalOutputWait } from "./final-output.ts";
 import { Gaps, missingRecords } from "./gaps.ts";
 import { type ItemMembers, membersOf } from "./items.ts";
-import { type LogSources, openLog } from "./open-log.ts";
-import { type AgentLog, PodGoneError, type Runs } from "./ports.ts";
+import { podGoneItem, removedItem, rotatedItem, systemItem } from "./notices.ts";
+import { isInCopy, type LogSources, openLog } from "./open-log.ts";
+import { type AgentLog, copyUid, LogUnavailableError, PodGoneError, type Runs } from "./ports.ts";
 import type { LogQuery } from "./query.ts";
 import { type Entry, readSegment, readTail } from "./read-segment.ts";
 import { positionIn, type Segment, segmentAt } from "./segments.ts";
@@ -42,6 +44,7 @@ export class RunLogReader {
   readonly #grouped: boolean;
   readonly #signal: AbortSignal;
   readonly #wakeup = new Wakeup();
+  readonly #backfill: Backfill;
   #logPosition: LogPosition = start;
   #gaps = new Gaps(1, 0);
   /** The latest attempt that has an end marker. */
@@ -60,6 +63,7 @@ export class RunLogReader {
     this.#follows = query.follow;
     this.#grouped = query.grouped ?? false;
     this.#signal = signal;
+    this.#backfill = new Backfill(deps, view, signal, this.#wakeup.wake);
     signal.addEventListener("abort", this.#wakeup.wake, { once: true });
   }
 
@@ -82,7 +86,14 @@ export class RunLogReader {
     const log = await this.#openOrGone(segment);
     if (log === undefined) return;
     // Open the log even if there is no position to find, so that a failure is reported before anything is sent.
-    if ((await log.has(positionIn(log.podUid, logPosition), this.#view.oldestOf(segment))) || this.#follows) return;
+    try {
+      if ((await log.has(positionIn(log.podUid, logPosition), this.#view.oldestOf(segment))) || this.#follows) return;
+    } catch (error) {
+      // The node may be lost. A follower then gets the copy before it gets the error.
+      const copy = this.#follows && error instanceof LogUnavailableError && (await this.#backfill.open(segment));
+      if (!copy) throw error;
+      return copy.close();
+    }
     throw expired(`the log of Pod ${segment.pod} no longer contains the record that the cursor points to`);
   }
 
@@ -116,14 +127,15 @@ export class RunLogReader {
       const logPosition = after(segment);
       return { deliveries: [{ item: membersOf(this.#goneItem(segment, "the log")), logPosition }], logPosition };
     }
+    const copy = await this.#copyAfterRotation(log, segment);
     const read = () =>
-      readTail(log, this.#view.uid, segment, {
+      readTail(copy ?? log, this.#view.uid, segment, {
         count,
         oldestMs: this.#view.oldestOf(segment),
         wanted: (record) => this.#isWanted(record),
       });
-    const isWhole = this.#view.isOpen(segment) || (await log.settle());
-    let tail = await read();
+    const isWhole = copy !== undefined || this.#view.isOpen(segment) || (await log.settle());
+    let tail = await read().finally(() => copy?.close());
     const lastWords = this.#lastWords(segment);
     while (!isWhole && tail.ended < segment.to && (await lastWords.wait(this.#wakeup))) {
       this.#wakeup.reset();
@@ -131,10 +143,13 @@ export class RunLogReader {
     }
     const { entries, logPosition } = tail;
     if (entries.length === 0 && tail.ended === 0 && !this.#view.isOpen(segment)) {
-      const removed = await this.#removed(log, segment);
+      const removed = await removedItem(log, segment);
       if (removed !== undefined) {
         return { deliveries: [{ item: membersOf(removed), logPosition: after(segment) }], logPosition: after(segment) };
       }
+    }
+    if (entries.length === 0 && logPosition.seq === 0) {
+      return { deliveries: await this.#rotationNotice(log, segment, logPosition), logPosition };
     }
     // If fewer records were found than requested, the oldest remaining record should be the very first record.
     const isAll = entries.length < count && this.#sinceMs === Number.NEGATIVE_INFINITY && segment.from === 1;
@@ -190,6 +205,7 @@ export class RunLogReader {
 
   async close(): Promise<void> {
     this.#signal.removeEventListener("abort", this.#wakeup.wake);
+    this.#backfill.close();
     await this.#closeLog();
   }
 
@@ -235,11 +251,10 @@ export class RunLogReader {
         const isDoubted = this.#open?.follows && (lastWords.isQuiet || !isWaiting) && !this.#signal.aborted;
         continues = (isDoubted && (await this.#leaveStream(segment))) || isWaiting;
       }
-      const isNew = this.#logPosition.attempt !== begun.attempt || this.#logPosition.seq !== begun.seq;
-      if (!isNew && this.#ended < segment.to && !this.#signal.aborted) {
+      if (!hasAdvanced(begun, this.#logPosition) && this.#ended < segment.to && !this.#signal.aborted) {
         const log = await this.#openOrGone(segment);
         const left = { ...segment, from: Math.max(segment.from, begun.attempt) };
-        const removed = log && (await this.#removed(log, left, begun.seq > 0));
+        const removed = log && (await removedItem(log, left, begun.seq > 0));
         if (removed !== undefined) yield [this.#delivered(removed, after(segment, this.#logPosition))];
       }
     } catch (error) {
@@ -258,22 +273,21 @@ export class RunLogReader {
       return;
     }
     if (!this.#view.isOpen(segment)) await log.settle();
-    const how = { oldestMs: this.#view.oldestOf(segment), grouped: this.#grouped };
-    const batches = readSegment(log, this.#view.uid, segment, this.#logPosition, how);
+    const begun = this.#logPosition;
     try {
-      for (;;) {
-        const next = await batches.next();
-        if (next.done) {
-          this.#logPosition = next.value;
-          return;
-        }
-        const deliveries: Delivery[] = [];
-        for (const entry of next.value) {
-          if (entry.record.last) this.#ended = Math.max(this.#ended, entry.record.attempt);
-          deliveries.push(...this.#deliver(entry, this.#gaps, this.#logPosition));
-          this.#logPosition = entry.logPosition;
-        }
-        if (deliveries.length > 0) yield deliveries;
+      let copy = await this.#copyAfterRotation(log, segment);
+      let isAtGap = false;
+      do {
+        const before = this.#logPosition;
+        if (copy !== undefined) yield* this.#readCopy(copy, segment);
+        // A copy that could not fill a gap is not tried again for that gap.
+        const isStuck: boolean = isAtGap && !hasAdvanced(before, this.#logPosition);
+        copy = yield* this.#readFrom(log, segment, log.podUid !== copyUid && !isStuck);
+        isAtGap = copy !== undefined;
+      } while (isAtGap);
+      if (begun.at === undefined && this.#logPosition.seq === 0) {
+        const notice = await this.#rotationNotice(log, segment, this.#logPosition);
+        if (notice.length > 0) yield notice;
       }
     } catch (error) {
       // If the Pod is deleted while the Run is on it, the Run's status will show what happens next.
@@ -281,13 +295,64 @@ export class RunLogReader {
     }
   }
 
-  /** Returns the message that replaces attempts that ended before the log begins. */
-  async #removed(log: AgentLog, { pod, from, to, endedMs }: Segment, isBegun = false): Promise<LogItem | undefined> {
-    const beginsMs = endedMs === undefined ? undefined : await log.beginsMs(endedMs);
-    if (endedMs === undefined || beginsMs === undefined || beginsMs <= endedMs) return undefined;
-    const time = timestamp(beginsMs);
-    const what = `no ${isBegun ? "more " : ""}output of ${attempts(from, to)} is available: the node has removed older records, and the log of Pod ${pod} begins at ${time}`;
-    return this.#system(what, { attempt: to, time });
+  /** Explains why a running attempt has no records, if there is no copy. Pods of earlier releases can lack one. */
+  async #rotationNotice(log: AgentLog, segment: Segment, logPosition: LogPosition): Promise<Delivery[]> {
+    // Without a position in the cursor, every page would repeat the notice.
+    if (!this.#view.isOpen(segment) || logPosition.at === undefined) return [];
+    if (this.#follows && !this.#backfill.hasChecked) return [];
+    const item = await rotatedItem(log, segment);
+    return item === undefined ? [] : [{ item: membersOf(item), logPosition }];
+  }
+
+  /** Opens the agent's copy if a followed log may lack the next records. */
+  async #copyAfterRotation(log: AgentLog, segment: Segment): Promise<AgentLog | undefined> {
+    if (!this.#open?.follows) return undefined;
+    const isRotated = this.#view.isOpen(segment) && (await this.#backfill.isRotated(log, segment));
+    const resumesInCopy = isInCopy(this.#logPosition) && this.#logPosition.skipped === undefined;
+    return isRotated || resumesInCopy ? this.#backfill.open(segment) : undefined;
+  }
+
+  async *#readCopy(copy: AgentLog, segment: Segment): AsyncGenerator<readonly Delivery[]> {
+    const before = this.#logPosition;
+    try {
+      this.#logPosition = this.#backfill.enter(before);
+      yield* this.#readFrom(copy, segment, false);
+      this.#logPosition = this.#backfill.leave(before, this.#logPosition);
+    } finally {
+      await copy.close();
+    }
+  }
+
+  /** Reads to the current end. With `fillsGaps`, it stops before a gap and returns the agent's copy, if there is one. */
+  async *#readFrom(
+    log: AgentLog,
+    segment: Segment,
+    fillsGaps: boolean,
+  ): AsyncGenerator<readonly Delivery[], AgentLog | undefined> {
+    const how = { oldestMs: this.#view.oldestOf(segment), grouped: this.#grouped };
+    const batches = readSegment(log, this.#view.uid, segment, this.#logPosition, how);
+    try {
+      for (;;) {
+        const next = await batches.next();
+        if (next.done) {
+          this.#logPosition = next.value;
+          return undefined;
+        }
+        const deliveries: Delivery[] = [];
+        let copy: AgentLog | undefined;
+        for (const entry of next.value) {
+          if (fillsGaps && entry.fresh && this.#gaps.peek(entry.record) > 0) copy = await this.#backfill.open(segment);
+          if (copy !== undefined) break;
+          if (entry.record.last) this.#ended = Math.max(this.#ended, entry.record.attempt);
+          deliveries.push(...this.#deliver(entry, this.#gaps, this.#logPosition));
+          this.#logPosition = entry.logPosition;
+        }
+        if (deliveries.length > 0) yield deliveries;
+        if (copy !== undefined) return copy;
+      }
+    } finally {
+      await batches.return(this.#logPosition);
+    }
   }
 
   /** Whether everything that was printed of the segment was read. */
@@ -308,12 +373,14 @@ export class RunLogReader {
   /** Delivers the record, preceded by a message about any gap. */
   #deliver({ record, fresh, logPosition, before }: Entry, gaps: Gaps, last: LogPosition): Delivery[] {
     const missing = gaps.before(record);
-    const isShown = fresh !== undefined && !fresh.last && this.#isWanted(fresh);
+    if (fresh === undefined || this.#backfill.isRepeatedNotice(record)) return [];
+    const isShown = !fresh.last && this.#isWanted(fresh);
     const deliveries = isShown
       ? [{ item: fresh.members, logPosition, ...(before && { group: { records: fresh, before } }) }]
       : [];
     if (missing === 0) return deliveries;
-    return [{ item: membersOf(this.#system(missingRecords(missing), record)), logPosition: last }, ...deliveries];
+    const notice = systemItem(missingRecords(missing, isInCopy(logPosition)), record);
+    return [{ item: membersOf(notice), logPosition: last }, ...deliveries];
   }
 
   /** Opens the log of the segment's Pod. Returns undefined if the Pod was deleted and the Run has moved on. */
@@ -323,7 +390,9 @@ export class RunLogReader {
       this.#open?.log.lastAttempt === undefined || (this.#open.log.lastAttempt === segment.to && !follows);
     if (this.#open?.pod === segment.pod && isEnough && (this.#open.follows || !follows)) return this.#open.log;
     try {
-      const log = await openLog(this.#deps, this.#view, segment, follows, this.#signal);
+      // Later pages stay in the copy, so that they do not each wait for a node that is lost.
+      const copy = !follows && isInCopy(this.#logPosition) ? await this.#backfill.open(segment) : undefined;
+      const log = copy ?? (await openLog(this.#deps, this.#view, segment, follows, this.#signal));
       const last = this.#open;
       this.#open = { pod: segment.pod, follows, log, stop: log.onGrowth(this.#wakeup.wake) };
       last?.stop();
@@ -350,13 +419,8 @@ export class RunLogReader {
     return this.#sinceMs === Number.NEGATIVE_INFINITY || (parseTime(record.time) ?? 0) >= this.#sinceMs;
   }
 
-  #system(message: string, { attempt, time }: Pick<LogItem, "attempt" | "time">): LogItem {
-    return { attempt, time, stream: "system", message };
-  }
-
-  #goneItem({ pod, from, to }: Segment, what: string): LogItem {
-    const message = `${what} of ${attempts(from, to)} was deleted with Pod ${pod}`;
-    return this.#system(message, { attempt: to, time: timestamp(this.#deps.clock.now()) });
+  #goneItem(segment: Segment, what: string): LogItem {
+    return podGoneItem(segment, what, this.#deps.clock.now());
   }
 
   #deletion(): Error {
@@ -368,12 +432,12 @@ export class RunLogReader {
   #last(error: unknown): Delivery {
     const status = statusOf(error);
     const time = timestamp(this.#deps.clock.now());
-    const item = this.#system(`the log ends here: ${status.message}`, { attempt: this.#logPosition.attempt, time });
+    const item = systemItem(`the log ends here: ${status.message}`, { attempt: this.#logPosition.attempt, time });
     return { item: membersOf({ ...item, status }), logPosition: this.#logPosition };
   }
 }
 
-const attempts = (from: number, to: number): string => (from === to ? `attempt ${to}` : `attempts ${from} to ${to}`);
+const hasAdvanced = (from: LogPosition, to: LogPosition): boolean => to.attempt !== from.attempt || to.seq !== from.seq;
 
 /** Returns the position after the whole segment has been delivered. */
 function after({ to }: Segment, reached?: LogPosition): LogPosition {

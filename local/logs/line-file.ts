@@ -69,7 +69,8 @@ export class FileLog {
   async beginsMs(): Promise<number | undefined> {
     const start = this.#start();
     const bytes = await this.#read(start, Math.min(start + window, this.#size()));
-    return timeAt(bytes, 0);
+    // The line can be a record or one of the agent's own messages.
+    return parseTime(/^[^\n]*?"time":"([^"]+)"/.exec(bytes.toString("latin1", 0, 512))?.[1]);
   }
 
   /** Returns whether reading can resume from this position without a gap. */

@@ -47,6 +47,8 @@ const writeDownMs = 20_000;
 export async function main(args: readonly string[], early?: EarlyPort): Promise<void> {
   const flags = parseFlags(args, process.env);
   const logger = createLogger("agent", "info");
+  // While the Pod's log begins with this line, readers know that the node has not removed any records.
+  logger.info("starting");
   const access = apiAccess(process.env);
   const client = createClient(
     httpTransport({
@@ -67,15 +69,16 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
   const storeErrors = { put: 0, open: 0, delete: 0, log: 0 };
   const store = opened && countedStore(opened, storeErrors);
   const { keptLogs } = flags;
+  const logStore = keptLogs?.budgetBytes ? store?.logs : undefined;
+  const isSingleUse = flags.oneRunFile !== undefined;
   const keeper =
-    store &&
     keptLogs &&
     new LogKeeper({
       ...ports,
       ...keptLogs,
-      store: store.logs,
+      store: logStore,
       spool: new LogSpool(keptLogs.spool),
-      keepsEmpty: flags.oneRunFile !== undefined,
+      keepsEmpty: isSingleUse,
     });
   if (store !== undefined && flags.artifactAddress !== undefined) {
     listenForArtifacts(

@@ -1,58 +1,41 @@
 import { expect, test } from "vitest";
-import { type Admission, LogLimiter } from "#runtime/logs/limits.ts";
+import { LogLimiter, type Output } from "#runtime/logs/limits.ts";
 
-const limits = { totalBytes: 1000, bytesPerSecond: 100, burstBytes: 200 };
+const limits = { bytesPerSecond: 100, burstBytes: 200 };
 
-function feed(steps: readonly (readonly [now: number, bytes: number])[]): {
-  admissions: Admission[];
-  end: string | undefined;
-} {
-  const limiter = new LogLimiter(limits, 0);
-  const admissions = steps.map(([now, bytes]) => limiter.admit(bytes, now));
-  return { admissions, end: limiter.end() };
+/** Returns a line of `size` bytes, including its newline. */
+function line(text: string, size: number, stream: Output["stream"] = "stdout"): Output {
+  return { bytes: Buffer.from(text.padEnd(size - 1)), partial: false, stream, time: "", end: 0 };
 }
 
-test("output within the burst and the rate is recorded without a notice", () => {
-  const { admissions, end } = feed([
-    [0, 200],
-    [1000, 100],
-    [2000, 100],
-    [4000, 200],
-  ]);
-  expect(admissions).toEqual(Array(4).fill({ record: true }));
-  expect(end).toBeUndefined();
+const released = (limiter: LogLimiter, now: number): string[] =>
+  limiter.release(now).flatMap(({ notice, output }) => [...(notice ? [notice] : []), String(output.bytes).trim()]);
+
+test("output within the burst and the rate is recorded, however long the log gets", () => {
+  const limiter = new LogLimiter({ bytesPerSecond: 1e6, burstBytes: 2e6 }, 0);
+  const output = line("x", 2e6);
+  for (let n = 0; n < 1000; n++) expect(limiter.admit(output, n * 2000)).toBe(output);
+  expect(limiter.isHolding).toBe(false);
 });
 
-test("output over the rate is dropped, and one notice reports how much once it slows down", () => {
-  const { admissions, end } = feed([
-    [0, 200],
-    [0, 50],
-    [100, 20],
-    [200, 5],
-    [1500, 30],
-    [1600, 10],
-  ]);
-  expect(admissions.map(({ record }) => record)).toEqual([true, false, false, false, true, true]);
-  expect(admissions[4]?.notice).toMatch(/^3 records \(75 bytes\) were dropped/);
-  expect(admissions.filter(({ notice }) => notice !== undefined)).toHaveLength(1);
-  expect(end).toBeUndefined();
+test("older output over the rate is dropped, and one notice reports how much", () => {
+  const limiter = new LogLimiter(limits, 0);
+  limiter.admit(line("first", 200), 0);
+  for (const text of "abcde") expect(limiter.admit(line(text, 25), 0)).toBeUndefined();
+  expect(released(limiter, 500)).toEqual([expect.stringMatching(/^3 records \(75 bytes\) were dropped/), "d", "e"]);
+  expect(limiter.admit(line("too soon", 25), 500)).toBeUndefined();
+  expect(released(limiter, 1000)).toEqual(["too soon"]);
+  expect(limiter.admit(line("later", 25), 1000)).toBeDefined();
 });
 
-test("drops at the end of the stream are reported when it ends", () => {
-  const { end } = feed([
-    [0, 200],
-    [0, 50],
-  ]);
-  expect(end).toMatch(/^1 records \(50 bytes\) were dropped/);
+test("a flood on stdout does not displace an error on stderr", () => {
+  const limiter = new LogLimiter(limits, 0);
+  for (let n = 0; n < 100; n++) limiter.admit(n === 50 ? line("error", 10, "stderr") : line(`${n}`, 50), 0);
+  expect(released(limiter, 0)).toEqual(["error", expect.stringMatching(/^94 records/), "99"]);
 });
 
-test("nothing is recorded after the total limit, and the log reports that once", () => {
-  const steps = Array.from({ length: 15 }, (_, i) => [i * 1000, 100] as const);
-  const { admissions, end } = feed(steps);
-  expect(admissions.map(({ record }) => record)).toEqual([...Array(10).fill(true), ...Array(5).fill(false)]);
-  expect(admissions.filter(({ notice }) => notice !== undefined)).toEqual([
-    { record: false, notice: expect.stringMatching(/limit of 1000 bytes; further output is not recorded/) },
-  ]);
-  expect(admissions[10]?.notice).toBeDefined();
-  expect(end).toBeUndefined();
+test("the number of held pieces is limited too", () => {
+  const limiter = new LogLimiter({ bytesPerSecond: 1e9, burstBytes: 0 }, 0);
+  for (let n = 0; n < 11_000; n++) limiter.admit(line("", 1), 0);
+  expect(limiter.release(0)).toHaveLength(10_000);
 });

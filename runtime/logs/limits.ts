@@ -1,6 +1,7 @@
+import { bufferOf } from "#util/json-bytes.ts";
+import type { Piece } from "./splitter.ts";
+
 export interface LogLimits {
-  /** The total output of one attempt, after which nothing more is recorded. */
-  readonly totalBytes: number;
   /** The sustained output per second that is recorded. */
   readonly bytesPerSecond: number;
   /** The burst that is allowed on top of that rate. */
@@ -10,30 +11,49 @@ export interface LogLimits {
 const mebibyte = 1024 * 1024;
 
 /**
- * A Pod's Runs share its log, and by default the kubelet keeps 5 files of 10 MiB, so one Run must not push out the records of
- * others. A burst of 16 MiB fits a very verbose build, and 2 MiB/s is more than anybody reads.
+ * A Pod's Runs share its agent and its container log, so one Run must not overload them. A burst of 16 MiB fits a very
+ * verbose build, and 2 MiB/s is more than anybody reads.
  */
-export const defaultLogLimits: LogLimits = {
-  totalBytes: 64 * mebibyte,
-  bytesPerSecond: 2 * mebibyte,
-  burstBytes: 16 * mebibyte,
-};
+export const defaultLogLimits: LogLimits = { bytesPerSecond: 2 * mebibyte, burstBytes: 16 * mebibyte };
 
-/** Whether to record a message, and any notice that must precede it so that no output is dropped silently. */
-export interface Admission {
-  readonly record: boolean;
+/** How long output above the rate is held back, in milliseconds. */
+export const holdMs = 500;
+
+/** Tiny pieces take much more memory than their bytes do. */
+const maxHeldPieces = 10_000;
+
+const newline = 0x0a;
+
+/** A piece of masked output. A piece with several lines contains no mask, so its offsets follow from its length. */
+export interface Output extends Piece {
+  readonly stream: "stdout" | "stderr";
+  readonly time: string;
+  /** The offset in the program's stream at which the piece ends. */
+  readonly end: number;
+}
+
+/** Output that was held back. */
+export interface Released {
+  readonly output: Output;
+  /** Reports the gap before this output. */
   readonly notice?: string;
 }
 
-/** Enforces the log limits of one attempt. It is pure, and the caller passes the time in monotonic milliseconds. */
+/** The newline counts, so that a flood of empty lines is limited too. */
+const sizeOf = ({ bytes }: Output): number => bytes.length + 1;
+
+/**
+ * Enforces the rate limit of one attempt without slowing its program down. Any output can turn out to be the last, so
+ * the newest output above the rate is held back, and only older output is dropped. The caller passes the time in
+ * monotonic milliseconds, and calls `release` when output has been held for {@link holdMs}.
+ */
 export class LogLimiter {
   readonly #limits: LogLimits;
-  #total = 0;
+  /** The streams are separate, so that a flood on stdout does not displace an error on stderr. */
+  readonly #held = new Map<Output["stream"], HeldOutput>();
+  #arrivals = 0;
   #tokens: number;
   #refilledAt: number;
-  #droppedRecords = 0;
-  #droppedBytes = 0;
-  #full = false;
 
   constructor(limits: LogLimits, now: number) {
     this.#limits = limits;
@@ -41,37 +61,30 @@ export class LogLimiter {
     this.#refilledAt = now;
   }
 
-  /** Decides whether to record a message of the given size. */
-  admit(bytes: number, now: number): Admission {
-    if (this.#full) return { record: false };
-    const { totalBytes, burstBytes } = this.#limits;
-    this.#refill(now);
-    // After dropping starts, wait until half the burst is available again. Otherwise drops and notices would alternate.
-    const needed = this.#droppedRecords > 0 ? burstBytes / 2 : 0;
-    if (this.#tokens < bytes || this.#tokens < needed) {
-      this.#droppedRecords += 1;
-      this.#droppedBytes += bytes;
-      return { record: false };
-    }
-    const before = this.end();
-    if (this.#total + bytes > totalBytes) {
-      this.#full = true;
-      const notice = `the log of this attempt has reached its limit of ${totalBytes} bytes; further output is not recorded`;
-      return { record: false, notice: before === undefined ? notice : `${before}; ${notice}` };
-    }
-    this.#tokens -= bytes;
-    this.#total += bytes;
-    return { record: true, ...(before !== undefined && { notice: before }) };
+  get isHolding(): boolean {
+    return this.#held.size > 0;
   }
 
-  /**
-   * Admits several messages with the given total size.
-   * @returns false, without consuming anything, unless all can be recorded without a notice
-   */
-  admitAll(bytes: number, now: number): boolean {
+  /** Returns the part of the output that can be recorded now, and holds back the rest. */
+  admit(output: Output, now: number): Output | undefined {
     this.#refill(now);
-    const fits = this.#droppedRecords === 0 && bytes <= Math.min(this.#tokens, this.#limits.totalBytes - this.#total);
-    return fits && this.admit(bytes, now).record;
+    const { before, after } = split(output, this.isHolding ? 0 : Math.floor(this.#tokens));
+    if (before !== undefined) this.#tokens -= sizeOf(before);
+    if (after !== undefined) {
+      const held = this.#held.get(after.stream) ?? new HeldOutput(this.#limits.bytesPerSecond);
+      this.#held.set(after.stream, held);
+      held.push(after, this.#arrivals++);
+    }
+    return before;
+  }
+
+  /** Returns the held output in the order in which it arrived. */
+  release(now: number): Released[] {
+    this.#refill(now);
+    const released = [...this.#held.values()].flatMap((held) => held.end());
+    this.#held.clear();
+    for (const { output } of released) this.#tokens = Math.max(0, this.#tokens - sizeOf(output));
+    return released.sort((a, b) => a.arrival - b.arrival);
   }
 
   #refill(now: number): void {
@@ -79,13 +92,65 @@ export class LogLimiter {
     this.#tokens = Math.min(burstBytes, this.#tokens + ((now - this.#refilledAt) * bytesPerSecond) / 1000);
     this.#refilledAt = now;
   }
+}
 
-  /** Returns any pending notice about dropped records, at the end of the stream. */
-  end(): string | undefined {
-    if (this.#droppedRecords === 0) return undefined;
-    const notice = `${this.#droppedRecords} records (${this.#droppedBytes} bytes) were dropped: the output was faster than ${this.#limits.bytesPerSecond} bytes per second`;
-    this.#droppedRecords = 0;
-    this.#droppedBytes = 0;
-    return notice;
+interface HeldPiece extends Released {
+  readonly arrival: number;
+}
+
+/** The fewest of a stream's newest lines that use up the rate for {@link holdMs}. */
+class HeldOutput {
+  readonly #bytesPerSecond: number;
+  readonly #pieces: HeldPiece[] = [];
+  #excessBytes: number;
+  #droppedRecords = 0;
+  #droppedBytes = 0;
+
+  constructor(bytesPerSecond: number) {
+    this.#bytesPerSecond = bytesPerSecond;
+    this.#excessBytes = -Math.ceil((bytesPerSecond * holdMs) / 1000);
   }
+
+  push(output: Output, arrival: number): void {
+    // Copy the bytes, or a short line would retain the whole message that it arrived in.
+    this.#pieces.push({ output: { ...output, bytes: Buffer.from(output.bytes) }, arrival });
+    this.#excessBytes += sizeOf(output);
+    for (let oldest = this.#pieces[0]; oldest !== undefined; oldest = this.#pieces[0]) {
+      if (sizeOf(oldest.output) > this.#excessBytes && this.#pieces.length <= maxHeldPieces) break;
+      this.#drop(oldest.output);
+      this.#pieces.shift();
+    }
+  }
+
+  end(): HeldPiece[] {
+    const [oldest, ...newer] = this.#pieces;
+    if (oldest === undefined) return [];
+    const { before, after = oldest.output } = split(oldest.output, this.#excessBytes);
+    if (before !== undefined) this.#drop(before);
+    if (this.#droppedRecords === 0) return this.#pieces;
+    const notice = `${this.#droppedRecords} records (${this.#droppedBytes} bytes) were dropped: the output was faster than ${this.#bytesPerSecond} bytes per second`;
+    return [{ ...oldest, output: after, notice }, ...newer];
+  }
+
+  #drop(output: Output): void {
+    this.#excessBytes -= sizeOf(output);
+    this.#droppedBytes += sizeOf(output);
+    this.#droppedRecords += output.lines ?? 1;
+  }
+}
+
+/** Splits output after the last line that ends within `maxBytes`. */
+function split(output: Output, maxBytes: number): { readonly before?: Output; readonly after?: Output } {
+  if (sizeOf(output) <= maxBytes) return { before: output };
+  if (output.lines === undefined) return { after: output };
+  const data = bufferOf(output.bytes);
+  let lines = 0;
+  let size = 0;
+  for (let at = data.indexOf(newline); at >= 0 && at < maxBytes; at = data.indexOf(newline, size)) {
+    lines++;
+    size = at + 1;
+  }
+  if (lines === 0) return { after: output };
+  const after: Output = { ...output, bytes: data.subarray(size), lines: output.lines - lines };
+  return { before: { ...output, bytes: data.subarray(0, size - 1), lines, end: output.end - sizeOf(after) }, after };
 }

@@ -100,33 +100,33 @@ test("output held back as a possible secret is emitted at the end", async () => 
   expect(sink.records).toMatchObject([{ message: "hunt", partial: true }, { last: true }]);
 });
 
-test("the size cap ends the log with one system record", async () => {
-  const { log, lines } = setup({ limits: { totalBytes: 12, bytesPerSecond: 1000, burstBytes: 1000 } });
-  await log.write("stdout", bytes("12345\n12345\nmore\nmore\n"));
-  await log.end();
-  expect(lines()).toEqual([
-    "stdout: 12345",
-    "stdout: 12345",
-    "system: the log of this attempt has reached its limit of 12 bytes; further output is not recorded",
-    "end",
-  ]);
-});
-
 test("a flood of empty lines also counts against the limits", async () => {
-  const { log, sink } = setup({ limits: { totalBytes: 100, bytesPerSecond: 1e6, burstBytes: 1e6 } });
+  const { log, sink } = setup({ limits: { bytesPerSecond: 1, burstBytes: 100 } });
   await log.write("stdout", bytes("\n".repeat(1000)));
-  expect(sink.records).toHaveLength(101);
+  expect(sink.records).toHaveLength(100);
 });
 
-test("reports dropped output when a program ends", async () => {
-  const { log, lines } = setup({ limits: { totalBytes: 1e6, bytesPerSecond: 1, burstBytes: 10 } });
-  await log.write("stdout", bytes("12345678\nsecond\nthird\n"));
-  await log.end();
-  expect(lines()).toEqual([
-    "stdout: 12345678",
-    "system: 2 records (13 bytes) were dropped: the output was faster than 1 bytes per second",
-    "end",
-  ]);
+test.each(["ends", "falls silent"])(
+  "a burst keeps its beginning and its masked end when the program %s",
+  async (how) => {
+    const { log, lines, clock } = setup({ secrets: ["hunter2"], limits: { bytesPerSecond: 1, burstBytes: 10 } });
+    await log.write("stdout", bytes("12345678\nsecond\nthird\nFAILED hunter2\n"));
+    await (how === "ends" ? log.end() : clock.elapse(500));
+    expect(lines()).toEqual([
+      "stdout: 12345678",
+      "system: 2 records (13 bytes) were dropped: the output was faster than 1 bytes per second",
+      "stdout: FAILED ***",
+      ...(how === "ends" ? ["end"] : []),
+    ]);
+    expect(clock.pending).toBe(0);
+  },
+);
+
+test("a platform message follows the output that was held back", async () => {
+  const { log, lines } = setup({ limits: { bytesPerSecond: 100, burstBytes: 1 } });
+  await log.write("stdout", bytes("held\n"));
+  await log.system("warning");
+  expect(lines()).toEqual(["stdout: held", "system: warning"]);
 });
 
 test("batched lines produce the same records as single lines, with masks and under limits", async () => {
@@ -134,8 +134,8 @@ test("batched lines produce the same records as single lines, with masks and und
   const cap = fc.constantFrom(30, 30_000, 1e9);
   const chunks = fc.array(fc.array(line, { maxLength: 6 }), { maxLength: 4 });
   await fc.assert(
-    fc.asyncProperty(chunks, cap, cap, async (chunks, totalBytes, burstBytes) => {
-      const options = { secrets: ["hunter2"], limits: { totalBytes, burstBytes, bytesPerSecond: 1 } };
+    fc.asyncProperty(chunks, cap, cap, async (chunks, bytesPerSecond, burstBytes) => {
+      const options = { secrets: ["hunter2"], limits: { burstBytes, bytesPerSecond } };
       const [together, apart] = [setup(options), setup(options)];
       const bytesOf = (lines: readonly string[]) => Buffer.from(lines.map((text) => `${text}\n`).join(""), "latin1");
       await together.log.write("stdout", chunks.map(bytesOf));

@@ -1,7 +1,7 @@
 import type { Printable } from "#api/log-lines.ts";
 import { encodeMessage, type LogRecord, type LogStream } from "#api/log-record.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
-import { LogLimiter, type LogLimits } from "#runtime/logs/limits.ts";
+import { holdMs, LogLimiter, type LogLimits, type Output } from "#runtime/logs/limits.ts";
 import { MaskCommands } from "#runtime/logs/mask-commands.ts";
 import { Masker, secretPatterns } from "#runtime/logs/masker.ts";
 import { Positions } from "#runtime/logs/positions.ts";
@@ -55,6 +55,8 @@ export class RunLog {
   #isWithheldReported = false;
   #cancelFlush: Cancel | undefined;
   #flushed: Promise<void> = Promise.resolve();
+  #cancelRelease: Cancel | undefined;
+  #releasing: Promise<void> | undefined;
 
   constructor(options: RunLogOptions) {
     this.#options = options;
@@ -74,7 +76,7 @@ export class RunLog {
   }
 
   /**
-   * Accepts output. Resolves when the resulting records have left this process.
+   * Accepts output. Resolves when the resulting records have left this process, unless the rate limit holds them back.
    *
    * @param bytes a chunk, or several consecutive chunks
    * @param time when it was written, in milliseconds since the epoch. Default: now.
@@ -122,7 +124,7 @@ export class RunLog {
     const splitter = new LineSplitter();
     const pieces = splitter.push(Buffer.from(`${message}\n`)).flatMap(apart);
     const now = timestamp(this.#options.clock.now());
-    await this.#emit(pieces.map((piece) => this.#record("system", piece, now)));
+    await this.#emit([...this.#release(), ...pieces.map((piece) => this.#record("system", piece, now))]);
   }
 
   /**
@@ -146,8 +148,7 @@ export class RunLog {
       const markdown = Buffer.from(this.#streams.stdout.masker.push(summary)).toString();
       await this.system(`summary:\n${markdown.trimEnd()}`);
     }
-    const notice = this.#limiter.end();
-    if (notice !== undefined) await this.system(notice);
+    await this.#emit(this.#release());
     const last = { bytes: Buffer.alloc(0), partial: false };
     await this.#emit([{ ...this.#record("system", last, timestamp(this.#options.clock.now())), last: true }]);
   }
@@ -197,33 +198,45 @@ export class RunLog {
   async #send(stream: "stdout" | "stderr", pieces: readonly Piece[], time: number): Promise<void> {
     const at = timestamp(time);
     const now = this.#options.clock.monotonic();
-    await this.#emit(
-      pieces.flatMap(
-        (piece) =>
-          this.#block(stream, piece, at, now) ?? apart(piece).flatMap((one) => this.#records(stream, one, at, now)),
-      ),
-    );
+    const { positions } = this.#streams[stream];
+    const records: Printable[] = [];
+    for (const piece of pieces) {
+      // A mask changes the length of its line, so such lines need separate offsets.
+      const hasMask = piece.lines !== undefined && positions.hasMask(piece.bytes.length + 1);
+      for (const { bytes, partial, lines } of hasMask ? apart(piece) : [piece]) {
+        const end = positions.advance(bytes.length + (partial ? 0 : 1));
+        const admitted = this.#limiter.admit({ bytes, partial, lines, stream, time: at, end }, now);
+        if (admitted !== undefined) records.push(this.#printable(admitted));
+      }
+    }
+    if (this.#limiter.isHolding) {
+      this.#cancelRelease ??= this.#options.clock.after(holdMs, () => {
+        this.#releasing = this.#emit(this.#release()).catch(() => {}); // the next write fails too
+      });
+    }
+    await this.#emit(records);
+    // Held output does not wait for the sink, so releases would otherwise pile up in a sink that is stuck.
+    if (this.#limiter.isHolding) await this.#releasing;
   }
 
-  /** Encodes all lines of a piece as one block. Returns undefined if a line needs more fields than its text. */
-  #block(stream: "stdout" | "stderr", { bytes: text, lines }: Piece, time: string, now: number): Printable | undefined {
-    const { positions } = this.#streams[stream];
-    const size = text.length + 1;
-    if (lines === undefined || positions.hasMask(size) || !this.#limiter.admitAll(size, now)) return undefined;
+  /** Returns the records of the output that the rate limit has held back, with a notice for each gap. */
+  #release(): Printable[] {
+    this.#cancelRelease?.();
+    this.#cancelRelease = undefined;
+    return this.#limiter.release(this.#options.clock.monotonic()).flatMap(({ output, notice }) => {
+      if (notice === undefined) return [this.#printable(output)];
+      const gap = this.#record("system", { bytes: Buffer.from(notice), partial: false }, output.time);
+      return [gap, this.#printable(output)];
+    });
+  }
+
+  #printable(output: Output): Printable {
+    const { stream, time, end, lines, bytes: text } = output;
+    if (lines === undefined) return this.#record(stream, output, time, end);
     const { runUid: run, attempt } = this.#options;
     const seq = this.#seq + 1;
     this.#seq += lines;
-    return { run, attempt, seq, time, stream, text, end: positions.advance(size) };
-  }
-
-  /** Returns any notice about the limits, followed by the piece's record unless it exceeds the limits. */
-  #records(stream: "stdout" | "stderr", piece: Piece, time: string, now: number): LogRecord[] {
-    // Count the newline, so that a flood of empty lines is limited too.
-    const { record, notice } = this.#limiter.admit(piece.bytes.length + 1, now);
-    const end = this.#streams[stream].positions.advance(piece.bytes.length + (piece.partial ? 0 : 1));
-    const notices =
-      notice === undefined ? [] : [this.#record("system", { bytes: Buffer.from(notice), partial: false }, time)];
-    return record ? [...notices, this.#record(stream, piece, time, end)] : notices;
+    return { run, attempt, seq, time, stream, text, end };
   }
 
   /**

@@ -9,7 +9,7 @@ export interface Piece {
   /** Whether no newline follows, because the line continues in the next piece or the stream ended without one. */
   readonly partial: boolean;
   /** The number of lines, if the piece holds several complete UTF-8 lines separated by newlines. */
-  readonly lines?: number;
+  readonly lines?: number | undefined;
 }
 
 const newline = 0x0a;

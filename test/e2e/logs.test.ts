@@ -34,8 +34,6 @@ import {
 } from "#test/cluster/support.ts";
 import { certificate } from "#test/cluster/users.ts";
 
-const ownCluster = process.env.KRUNTIMES_TEST_IMAGES === undefined;
-
 let namespace: TestNamespace;
 /** The Pod of the Runtime. */
 let pod: string;
@@ -287,7 +285,7 @@ test("killing the agent while a Run is followed loses and duplicates nothing", a
   expect((await client.of(runs).get(run.metadata)).status?.phase).toBe("Succeeded");
 });
 
-test("when the kubelet rotates a followed log, the removed records are counted and nothing else is missing", async () => {
+test("when the kubelet rotates a followed log, the agent's copy supplies the removed records", async () => {
   const client = adminClient();
   const logs = logsOf(client);
   // 12 MB is more than the kubelet keeps in one file. It checks the size every ten seconds.
@@ -313,9 +311,9 @@ test("when the kubelet rotates a followed log, the removed records are counted a
   expect(followed.shown + followed.missing).toBe(followed.lastSeq);
   const left = await count(await logs.getLogs(namespace.name, "rotated", options).stream());
   expect([left.lastSeq, left.shown + left.missing]).toEqual([followed.lastSeq, followed.lastSeq]);
-  if (ownCluster) expect(left.missing).toBeGreaterThan(0);
+  expect([followed.missing, left.missing]).toEqual([0, 0]);
   const { items } = await logs.getLogs(namespace.name, "before-it").do().snapshot();
-  if (ownCluster) expect(messages(items)).toEqual([expect.stringContaining("no output of attempt 1 is available")]);
+  expect(messages(items)).toEqual(["early"]);
   console.log(`followed over a change of files: ${JSON.stringify(followed)}; read afterwards: ${JSON.stringify(left)}`);
 });
 

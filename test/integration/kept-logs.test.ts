@@ -1,6 +1,6 @@
 /** Tests the logs and artifacts that a Runtime's store, here a bucket, keeps after its Pods are deleted. */
 
-import { readFile, stat, truncate } from "node:fs/promises";
+import { readFile, stat, truncate, writeFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { annotations } from "#api/labels.ts";
@@ -90,6 +90,30 @@ test("output that the node has rotated away is read from the store", async () =>
   await truncate(nodeLayout(cluster.directory).containerLog(status?.assignedPodUID ?? "", "runtimed"));
   expect(await read("rotated")).toEqual(["1 stdout early"]);
 });
+
+test.each(["bash", "no-store"])(
+  "on Runtime %s, rotation removes nothing from a running or finished Run",
+  async (runtime) => {
+    if (runtime !== "bash") {
+      const { artifactStore: _, ...spec } = bashRuntime().spec;
+      await cluster.create(runtimes, { metadata: { name: runtime, namespace }, spec });
+    }
+    const name = `quiet-${runtime}`;
+    const go = `${cluster.directory}/${name}`;
+    await cluster.create(
+      runs,
+      bashRun(name, `echo early; until test -e ${go}; do sleep 0.05; done; echo late`, { runtime }),
+    );
+    await expect.poll(() => read(name)).toEqual(["1 stdout early"]);
+    const { status } = await cluster.get(runs, name);
+    await truncate(nodeLayout(cluster.directory).containerLog(status?.assignedPodUID ?? "", "runtimed"));
+    expect(await read(name, { cursor: fromStart })).toEqual(["1 stdout early"]);
+    const followed = await request(name, { follow: true, cursor: fromStart }).stream();
+    await writeFile(go, "");
+    const all = ["1 stdout early", "1 stdout late"];
+    expect([summarize(await Array.fromAsync(followed)), await read(name)]).toEqual([all, all]);
+  },
+);
 
 test("a Run succeeds only after its artifacts are stored, and reports bucket errors immediately", async () => {
   const script = "echo x > $KRUNTIME_ARTIFACTS_DIR/a";

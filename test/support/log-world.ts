@@ -2,7 +2,13 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { LogItem } from "#api/log-api.ts";
 import { itemsIn, type LogGroup } from "#api/log-api.ts";
 import { encodeRecord, type LogRecord } from "#api/log-record.ts";
-import { type AgentLogs, LogUnavailableError, PodGoneError, type Runs } from "#extension-api/logs/ports.ts";
+import {
+  type AgentLogs,
+  type KeptLogs,
+  LogUnavailableError,
+  PodGoneError,
+  type Runs,
+} from "#extension-api/logs/ports.ts";
 import { parseLogQuery } from "#extension-api/logs/query.ts";
 import {
   createLogService,
@@ -105,7 +111,7 @@ export class LogWorld {
   readonly #runs = new Map<string, Run>();
   readonly #observers = new Map<string, Set<(run: Run | undefined) => void>>();
 
-  constructor(kind: WorldKind = "file", limits: LogServiceLimits = defaultLimits) {
+  constructor(kind: WorldKind = "file", limits: LogServiceLimits = defaultLimits, kept?: KeptLogs) {
     this.clock = kind === "file" ? new VirtualClock() : hurried();
     const runs: Runs = {
       get: async (_, name) => {
@@ -140,7 +146,7 @@ export class LogWorld {
     const ports = { clock: this.clock, random: seededRandom(1), logger: silentLogger };
     this.podLogs = podLogs({ client: createClient(podServer(this.pods, this)), ...ports });
     const logs = kind === "file" ? files : this.podLogs;
-    this.service = createLogService({ runs, logs, clock: this.clock }, limits);
+    this.service = createLogService({ runs, logs, clock: this.clock, ...(kept && { kept }) }, limits);
   }
 
   /** Returns the Pod with this name. Its UID is derived from the name. */

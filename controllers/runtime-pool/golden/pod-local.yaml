@@ -62,6 +62,8 @@ spec:
         - --capacity={"runs":2}
         - --drain-timeout=300000ms
         - --cluster-uid=cluster
+        - --log-spool=/log-spool
+        - --log-budget=0
         - --service-port=10845
       env:
         - name: POD_NAME
@@ -83,6 +85,8 @@ spec:
           mountPath: /workspace
         - name: socket
           mountPath: /run/kruntimes
+        - name: kruntimes-log-spool
+          mountPath: /log-spool
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true
@@ -95,4 +99,6 @@ spec:
     - name: kruntimes
       emptyDir: {}
     - name: socket
+      emptyDir: {}
+    - name: kruntimes-log-spool
       emptyDir: {}

@@ -71,6 +71,8 @@ spec:
         - --capacity={"runs":2}
         - --drain-timeout=300000ms
         - --cluster-uid=cluster
+        - --log-spool=/log-spool
+        - --log-budget=0
         - --service-port=10845
         - --port=10843
       env:
@@ -93,6 +95,8 @@ spec:
           mountPath: /workspace
         - name: socket
           mountPath: /run/kruntimes
+        - name: kruntimes-log-spool
+          mountPath: /log-spool
         - name: token
           mountPath: /var/run/secrets/kubernetes.io/serviceaccount
           readOnly: true
@@ -142,6 +146,8 @@ spec:
     - name: kruntimes
       emptyDir: {}
     - name: socket
+      emptyDir: {}
+    - name: kruntimes-log-spool
       emptyDir: {}
     - name: token
       projected:

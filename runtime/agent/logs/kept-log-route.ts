@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
+import { firstPartHeader } from "#api/log-parts.ts";
 import { asError } from "#kube/outcome.ts";
 import { ArtifactMissingError } from "#stores/port.ts";
 import type { LogKeeper } from "./log-keeper.ts";
@@ -18,7 +19,7 @@ export function serveKeptLog(
   const [, runUid, attempt] = form.exec(request.url ?? "") ?? [];
   if (runUid === undefined || request.method !== "GET") return false;
   keeper
-    .open({ runUid, attempt: Number(attempt) })
+    .open({ runUid, attempt: Number(attempt) }, Number(request.headers[firstPartHeader]) || 0)
     .then((log) =>
       pipeline(log.read(), response.writeHead(200, { "content-type": "application/gzip" })).finally(() => log.close()),
     )

@@ -7,6 +7,7 @@ import type { LogRecord } from "#api/log-record.ts";
 import { readAll } from "#files/bytes.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { LogSpool } from "#runtime/logs/spool.ts";
 import { type Store, StoreRefusedError, StoreUnavailableError } from "#stores/port.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";
@@ -31,7 +32,7 @@ const keeperWith = (change: Partial<KeeperDeps> = {}) =>
     random,
     logger,
     store: store.logs,
-    spool: new LogSpool(directory, 10),
+    spool: new LogSpool(directory, { partBytes: 10, firstParts: 1, lastParts: 2 }),
     budgetBytes: 1000,
     ...change,
   });
@@ -55,12 +56,16 @@ test("an isolated Pod stores an empty log, because the Pod is deleted right afte
   expect([readdirSync(directory), await textOf(keeper)]).toEqual([[], "end\n"]);
 });
 
-test("keeps the newest lines of a long log, which reads the same before and after it is stored", async () => {
+test("keeps the first and last lines of a long log, which reads the same before and after it is stored", async () => {
   const keeper = keeperWith();
   for (const n of [1, 2, 3, 4, 5]) keeper.copy([record], [Buffer.from(`line ${n}\n`)]);
   const before = await textOf(keeper);
   await kept(keeper);
-  expect([before, await textOf(keeper), readdirSync(directory)]).toEqual(["line 3\nline 4\nline 5\n", before, []]);
+  expect([before, await textOf(keeper), readdirSync(directory)]).toEqual([
+    'line 1\nline 2\n{"part":2}\nline 4\n{"part":3}\nline 5\n',
+    before,
+    [],
+  ]);
 });
 
 test("the next agent continues the logs of running attempts, and stores those of finished attempts", async () => {
@@ -78,14 +83,74 @@ test("the next agent continues the logs of running attempts, and stores those of
 test.each([
   [new StoreUnavailableError("down"), 1],
   [new StoreRefusedError("denied"), 0],
-])("after %s the store has %i logs, and the spool none", async (error, logs) => {
+])("after %s the store has %i logs, and the log stays readable", async (error, logs) => {
   let tries = 0;
   const keeper = keeperWith({
     store: { ...store.logs, put: (...args) => (tries++ === 0 ? Promise.reject(error) : store.logs.put(...args)) },
   });
   keeper.copy([record], [Buffer.from("one\n")]);
   await kept(keeper);
-  expect([(await Array.fromAsync(store.logs.list())).length, readdirSync(directory)]).toEqual([logs, []]);
+  expect([(await Array.fromAsync(store.logs.list())).length, readdirSync(directory).length]).toEqual([logs, 1 - logs]);
+  expect(await textOf(keeper)).toBe("one\n");
+});
+
+test("without a store, the spool keeps the newest finished logs and every running log", async () => {
+  const spool = new LogSpool(directory);
+  const keeper = keeperWith({ store: undefined, spool });
+  keeper.copy([record], [Buffer.from("running\n")]);
+  for (const run of ["a", "b", "c"]) {
+    keeper.copy([{ ...record, run }], Array(30).fill(Buffer.alloc(2 ** 20)));
+    keeper.keep({ runUid: run, attempt: 1 }, signal);
+  }
+  await keeper.settled();
+  expect(new LogSpool(directory).targets.map(({ runUid }) => runUid).sort()).toEqual(["b", "c", "u"]);
+});
+
+/** Creates a keeper whose uploads each wait for `before`, after they have opened the log. */
+function uploading(before: (upload: number) => Promise<void> = async () => {}) {
+  const clock = new VirtualClock();
+  let uploads = 0;
+  const put: Store["logs"]["put"] = (...args) => before(++uploads).then(() => store.logs.put(...args));
+  const keeper = keeperWith({ clock, store: { ...store.logs, put } });
+  return { clock, keeper, uploads: () => uploads, print: (text: string) => keeper.copy([record], [Buffer.from(text)]) };
+}
+const storedText = async () => gunzipSync(await readAll((await store.logs.open(target)).read())).toString();
+
+test("a short attempt is uploaded once, and leaves no timer", async () => {
+  const { clock, keeper, print, uploads } = uploading();
+  print("one\n");
+  await clock.elapse(19_000);
+  await kept(keeper);
+  expect([uploads(), clock.pending]).toEqual([1, 0]);
+});
+
+test("a running attempt's output is stored within 30 seconds despite a failure, and silence costs nothing", async () => {
+  const { clock, print, uploads } = uploading(async (upload) => {
+    if (upload === 1) throw new StoreUnavailableError("down");
+  });
+  print("one\n");
+  await clock.elapse(30_000);
+  await expect.poll(storedText).toBe("one\n");
+  await clock.elapse(3_600_000);
+  expect(uploads()).toBe(2);
+  print("two\n");
+  await clock.elapse(30_000);
+  await expect.poll(storedText).toBe("one\ntwo\n");
+});
+
+test("a slow checkpoint cannot overwrite the complete log", async () => {
+  const slow = Promise.withResolvers<void>();
+  const { clock, keeper, print, uploads } = uploading(async (upload) => (upload === 1 ? slow.promise : undefined));
+  print("one\n");
+  await clock.elapse(20_000);
+  print("two\n");
+  await clock.elapse(20_000);
+  const stored = kept(keeper);
+  await clock.elapse(1000);
+  expect(uploads()).toBe(1);
+  slow.resolve();
+  await stored;
+  expect([uploads(), await storedText()]).toEqual([2, "one\ntwo\n"]);
 });
 
 test("an unwritable spool does not fail any Run", () => {

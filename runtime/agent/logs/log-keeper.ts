@@ -1,15 +1,17 @@
 import { createGzip } from "node:zlib";
 import type { Printable } from "#api/log-lines.ts";
 import type { BasePorts } from "#kube/ports.ts";
-import type { LogSpool, OpenedLog } from "#runtime/logs/spool.ts";
-import { isRetryable, type LogStore, type LogTarget, type StoredRun } from "#stores/port.ts";
+import { type LogSpool, logKey, type OpenedLog } from "#runtime/logs/spool.ts";
+import { ArtifactMissingError, isRetryable, type LogStore, type LogTarget, type StoredRun } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
 import { retryTransient } from "../retry.ts";
 import { Semaphore } from "../semaphore.ts";
+import { Checkpoints } from "./checkpoints.ts";
 
 export interface KeeperDeps extends BasePorts {
   readonly spool: LogSpool;
-  readonly store: LogStore;
+  /** Without a store, logs stay in the spool, which protects them from the rotation of the Pod's log. */
+  readonly store: LogStore | undefined;
   /** The storage budget for the namespace's compressed logs. */
   readonly budgetBytes: number;
   /** Whether to store empty logs too. Once a Pod is deleted, only a stored log shows that a Run printed nothing. */
@@ -20,11 +22,15 @@ export interface KeeperDeps extends BasePorts {
 const uploads = 4;
 /** How long a log waits for its store, in milliseconds. This bounds the spool when the store is down or slower than the Runs. */
 const uploadTimeoutMs = 600_000;
+/** The space in the spool for finished logs that are not stored. Beyond it, the oldest logs are removed. */
+const maxUnstoredBytes = 80 * 1024 * 1024;
+/** A small log counts as this size, which limits the number of files. */
+const minUnstoredBytes = 64 * 1024;
 
 const hourOf = ({ modifiedAt }: StoredRun): number => Math.floor(modifiedAt / 3_600_000);
 
 /**
- * Stores the logs of attempts and reads them back. A log is uploaded after the attempt's end is written, so no Run waits for it.
+ * Stores the logs of attempts and reads them back. All uploads run in the background, so no Run waits for them.
  */
 export class LogKeeper {
   readonly #deps: KeeperDeps;
@@ -32,26 +38,31 @@ export class LogKeeper {
   readonly #inFlight = new Set<Promise<void>>();
   /** The UIDs of the Runs whose log is stored even if it is empty. */
   readonly #required = new Set<string>();
+  readonly #checkpoints: Checkpoints;
+  /** The finished logs that only the spool has, oldest first. */
+  readonly #unstored = new Map<string, { readonly target: LogTarget; readonly bytes: number }>();
+  #unstoredBytes = 0;
   #isSpoolFailing = false;
 
   constructor(deps: KeeperDeps) {
     this.#deps = deps;
+    this.#checkpoints = new Checkpoints({ ...deps, upload: (target, signal) => this.#upload(target, signal) });
   }
 
   /** Receives the agent's output, which is the masked records of one attempt and their lines. */
   readonly copy = ([first]: readonly Printable[], lines: readonly Uint8Array[]): void => {
     if (first === undefined) return;
-    const { spool, logger, keepsEmpty } = this.#deps;
+    const { spool, store, logger, keepsEmpty } = this.#deps;
     const target = { runUid: first.run, attempt: first.attempt };
     const printedNothing = "last" in first && !spool.has(target);
     if (printedNothing && !keepsEmpty && !this.#required.has(first.run)) return;
     try {
-      spool.append(target, Buffer.concat(lines));
+      spool.append(target, lines);
+      if (store !== undefined) this.#checkpoints.noteOutput(target);
       this.#isSpoolFailing = false;
     } catch (error) {
       // Readers detect the gap from the record numbers.
-      if (!this.#isSpoolFailing)
-        logger.warn("could not buffer log records for the artifact store", { ...target, error });
+      if (!this.#isSpoolFailing) logger.warn("could not write log records to the spool", { ...target, error });
       this.#isSpoolFailing = true;
     }
   };
@@ -83,11 +94,19 @@ export class LogKeeper {
     await Promise.all(this.#inFlight);
   }
 
-  /** The log of an attempt, compressed with gzip. @throws as {@link LogStore.open} does */
-  async open(target: LogTarget): Promise<OpenedLog> {
+  /**
+   * The log of an attempt, compressed with gzip.
+   *
+   * @param firstPart earlier parts may be omitted
+   * @throws as {@link LogStore.open} does
+   */
+  async open(target: LogTarget, firstPart = 0): Promise<OpenedLog> {
     const { spool, store } = this.#deps;
-    if (!spool.has(target)) return store.open(target);
-    const { read, close } = spool.open(target);
+    if (!spool.has(target)) {
+      if (store === undefined) throw new ArtifactMissingError("this Pod has no copy of the log");
+      return store.open(target);
+    }
+    const { read, close } = spool.open(target, firstPart);
     return { read: () => through(read(), createGzip({ level: 1 })), close };
   }
 
@@ -97,19 +116,19 @@ export class LogKeeper {
    */
   async sweep(signal: AbortSignal): Promise<void> {
     const { store, budgetBytes } = this.#deps;
+    if (store === undefined) return;
     const bytesByHour = new Map<number, number>();
     for await (const log of store.list())
       bytesByHour.set(hourOf(log), (bytesByHour.get(hourOf(log)) ?? 0) + log.sizeBytes);
     let remainingBytes = budgetBytes;
     for (const [hour, bytes] of [...bytesByHour].sort(([a], [b]) => b - a)) {
-      if (bytes > remainingBytes) return this.#trim(hour, remainingBytes, signal);
+      if (bytes > remainingBytes) return this.#trim(store, hour, remainingBytes, signal);
       remainingBytes -= bytes;
     }
   }
 
   /** Removes the logs from before `hour`, and keeps the newest `keptBytes` of that hour. */
-  async #trim(hour: number, keptBytes: number, signal: AbortSignal): Promise<void> {
-    const { store } = this.#deps;
+  async #trim(store: LogStore, hour: number, keptBytes: number, signal: AbortSignal): Promise<void> {
     const ofHour: (StoredRun & { readonly sizeBytes: number })[] = [];
     for await (const log of store.list()) {
       signal.throwIfAborted();
@@ -125,22 +144,50 @@ export class LogKeeper {
   }
 
   async #store(target: LogTarget, life: AbortSignal): Promise<void> {
-    const { clock, random, spool, store, budgetBytes } = this.#deps;
+    const { clock, random, spool, store } = this.#deps;
+    if (store === undefined) return this.#retain(target);
     const late = new AbortController();
     const cancel = clock.after(uploadTimeoutMs, () =>
       late.abort(new Error("the upload to the store did not finish within ten minutes")),
     );
     const signal = AbortSignal.any([life, late.signal]);
-    const put = async () => {
-      const log = await this.open(target);
-      await store.put(target, log.read(), { maxBytes: budgetBytes, signal }).finally(() => log.close());
-    };
+    const put = () => this.#upload(target, signal);
     try {
+      await this.#checkpoints.end(target);
       const retryOptions = { clock, random, signal, isTransient: isRetryable, baseMs: 200, maxMs: 10_000 };
       await this.#uploads.run(() => retryTransient(put, retryOptions), signal);
+      spool.remove(target);
+    } catch (error) {
+      // The store has at most a checkpoint, which lacks the end of the log.
+      if (!life.aborted) this.#retain(target);
+      throw error;
     } finally {
       cancel();
-      if (!life.aborted) await spool.remove(target);
+    }
+  }
+
+  async #upload(target: LogTarget, signal: AbortSignal): Promise<void> {
+    const { store, budgetBytes } = this.#deps;
+    const log = await this.open(target);
+    try {
+      await store?.put(target, log.read(), { maxBytes: budgetBytes, signal });
+    } finally {
+      await log.close();
+    }
+  }
+
+  /** Leaves a finished log in the spool for as long as there is space. */
+  #retain(target: LogTarget): void {
+    const { spool } = this.#deps;
+    if (this.#unstored.has(logKey(target))) return;
+    const bytes = Math.max(minUnstoredBytes, spool.bytesOf(target));
+    this.#unstored.set(logKey(target), { target, bytes });
+    this.#unstoredBytes += bytes;
+    for (const [key, oldest] of this.#unstored) {
+      if (this.#unstoredBytes <= maxUnstoredBytes) return;
+      this.#unstored.delete(key);
+      this.#unstoredBytes -= oldest.bytes;
+      spool.remove(oldest.target);
     }
   }
 }
