@@ -61,6 +61,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "controllers/{scheduler,persistent-workspace,workflow-run/job}/**",
     "runtime/agent/storage/**",
   ],
+  "long-logs": [...long("long-logs"), "{runtime,runtime/agent}/logs/**", "extension-api/*logs/**"],
   gvisor: [...long("gvisor"), "{runtime,lib/files,controllers/runtime-pool}/**"],
   clients: [...long("client"), "{sdk,gateway,extension-api,test/clients}/**"],
   functions: [...long("functions"), "**/{function,functions}/**"],
