@@ -1,12 +1,16 @@
 /** Reserves disk space for restores and downloads, so that they cannot make the kubelet evict the Pod. */
 import { usableBytesOf } from "#api/disk-space.ts";
+import type { Files } from "#files/port.ts";
 import { type ClaimSpace, NoDiskSpaceError, type ReserveSpace } from "#files/space.ts";
-import { sleep } from "#kube/ports.ts";
+import { type Clock, sleep } from "#kube/ports.ts";
 import type { StorageUsage } from "#runtime/executor-client.ts";
 import { size } from "#util/text.ts";
-import type { AgentDeps } from "../deps.ts";
 
-type Deps = Pick<AgentDeps, "clock" | "files" | "diskUsage">;
+interface Deps {
+  readonly clock: Clock;
+  readonly files: Files;
+  readonly diskUsage?: (path: string) => Promise<number>;
+}
 
 interface Reservation {
   readonly signal: AbortSignal;

@@ -1,6 +1,6 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import { cleanupLimit, declaredMs } from "./cleanup.ts";
-import { type Contexts, hasStatusFunction, holds, render, type Status, tryEvaluate } from "./expressions.ts";
+import { type Contexts, hasStatusFunction, holds, render, tryEvaluate } from "./expressions.ts";
 import { joinGroup } from "./groups.ts";
 import { withArtifactOutputs } from "./passed-artifacts.ts";
 import {
@@ -10,6 +10,7 @@ import {
   instanceKey,
   isUnfinished,
   type JobResult,
+  jobStatus,
   type RunState,
   required,
   retryApplies,
@@ -54,20 +55,6 @@ export function* runWorkflow(state: RunState): Task<JobResult> {
     causes,
     ...withArtifactOutputs(run, withOutputs(phase, declarationsOf(workflow).outputs, runContexts(run))),
     isFinal,
-  };
-}
-
-/** Returns the status functions for a job's `if`. */
-export function jobStatus(
-  { workflow, jobs }: Pick<RunState, "workflow" | "jobs">,
-  id: string,
-  cancelled: boolean,
-): Status {
-  const results = dependenciesOf(workflow, id).map((need) => conclusionOf(required(jobs.get(need))));
-  return {
-    success: !cancelled && results.every((result) => result === "success"),
-    failure: results.includes("failure"),
-    cancelled,
   };
 }
 

@@ -4,7 +4,6 @@ import type { Program } from "../generator/program.ts";
 import type { RetrySpec } from "../generator/retry.ts";
 import { hasStatusFunction, holds, tryEvaluate } from "./expressions.ts";
 import { anyStepRan, mixesAttempts, stepsToKeep } from "./failed-step.ts";
-import { jobStatus } from "./jobs.ts";
 import { downloadsOf } from "./script.ts";
 import {
   conclusionOf,
@@ -12,6 +11,7 @@ import {
   instanceKey,
   isUnfinished,
   type JobResult,
+  jobStatus,
   needsOf,
   neverRan,
   newRunState,

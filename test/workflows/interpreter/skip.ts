@@ -4,7 +4,6 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Program } from "../generator/program.ts";
 import type { SkipSpec } from "../generator/retry.ts";
 import { hasStatusFunction } from "./expressions.ts";
-import { jobStatus } from "./jobs.ts";
 import { applyRetry, hasGate, lacksKeptArtifact } from "./retry.ts";
 import {
   conclusionOf,
@@ -12,6 +11,7 @@ import {
   instanceKey,
   isUnfinished,
   type JobResult,
+  jobStatus,
   needsOf,
   neverRan,
   newRunState,

@@ -2,7 +2,7 @@ import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Program } from "../generator/program.ts";
 import type { Attempt } from "../scenario.ts";
-import type { Contexts, Strings } from "./expressions.ts";
+import type { Contexts, Status, Strings } from "./expressions.ts";
 
 import type { Predicate, Timeline } from "./timeline.ts";
 
@@ -230,3 +230,17 @@ export const newRunState = (workflow: WorkflowSpec, inputs: Contexts, scheduledT
 });
 
 export type StoredRun = ReturnType<typeof newRunState>;
+
+/** Returns the status functions for a job's `if`. */
+export function jobStatus(
+  { workflow, jobs }: Pick<RunState, "workflow" | "jobs">,
+  id: string,
+  cancelled: boolean,
+): Status {
+  const results = dependenciesOf(workflow, id).map((need) => conclusionOf(required(jobs.get(need))));
+  return {
+    success: !cancelled && results.every((result) => result === "success"),
+    failure: results.includes("failure"),
+    cancelled,
+  };
+}

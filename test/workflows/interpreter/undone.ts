@@ -1,8 +1,7 @@
 /** Follows "Undone jobs" in docs/reference/workflow-rules.md. */
 import type { JobSpec } from "#api/kinds/job.ts";
 import { hasStatusFunction, holds } from "./expressions.ts";
-import { jobStatus } from "./jobs.ts";
-import { dependenciesOf, neverRan, type Phase, required, runContexts, type StoredRun } from "./state.ts";
+import { dependenciesOf, jobStatus, neverRan, type Phase, required, runContexts, type StoredRun } from "./state.ts";
 
 export const undoesOf = (job: JobSpec | undefined): string[] => [job?.undoes ?? []].flat();
 
