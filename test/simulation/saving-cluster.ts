@@ -9,6 +9,7 @@ import { sweepSavedWorkspaces } from "#runtime/agent/artifacts/artifact-sweep.ts
 import { calmWorld } from "./calm-world.ts";
 import { historyRules } from "./rules/history.ts";
 import { restoreRules } from "./rules/restores.ts";
+import type { SimArchive } from "./sim-archive.ts";
 import { storeIn } from "./workloads/pools.ts";
 import { namespace } from "./world.ts";
 
@@ -18,8 +19,14 @@ export const read = { name: "read", if: "always()", run: 'sim output color "${CO
 export const gate = { name: "gate", suspend: {} };
 
 /** A cluster whose Runtime saves workspaces, with helpers for the job `build` of the run `ci`. */
-export async function cluster(spec: Partial<RuntimeSpec> = {}, podStartMs = 10) {
-  const calm = await calmWorld({ artifactStore: storeIn("artifacts"), saveWorkspaces: true, ...spec }, podStartMs);
+export async function cluster(
+  spec: Partial<RuntimeSpec> = {},
+  podStartMs = 10,
+  archive?: SimArchive,
+  workspaceTtlSeconds?: number,
+) {
+  const saving = { artifactStore: storeIn("artifacts"), saveWorkspaces: true, ...spec };
+  const calm = await calmWorld(saving, podStartMs, archive, workspaceTtlSeconds);
   const { world } = calm;
   const { user } = world;
   const started: string[] = [];

@@ -4,7 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { batches, persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
-import { inheritedStatus } from "#controllers/workflow-restore/retry-archived.ts";
+import { asRecreated } from "#controllers/workflow-restore/retry-archived.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
@@ -23,7 +23,7 @@ export async function readRetryTarget(
   const run = await client.of(workflowRuns).get({ name, namespace });
   if (isFromArchive(run)) {
     const { snapshot, calledRuns } = await readArchivedFamily(client, run.metadata);
-    return { run: { ...run, status: inheritedStatus(run) }, revision: snapshot, runUids: [], calledRuns };
+    return { run: asRecreated(run), revision: snapshot, runUids: [], calledRuns: calledRuns.map(asRecreated) };
   }
   const ref = run.status?.snapshotRef;
   const calledRuns: WorkflowRun[] = [];
