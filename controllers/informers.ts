@@ -69,10 +69,10 @@ export const groupsOf = (run: WorkflowRun): string[] => [
   ...new Set(run.status?.concurrency?.flatMap(({ group }) => inNamespace(run, group))),
 ];
 
-/** Returns the IDs of the jobs whose files are only in an artifact store. */
+/** Returns the IDs of the jobs whose files are only in an artifact store. A successful job no longer needs its files. */
 export function savedJobsOf(run: WorkflowRun | undefined): string[] {
   const jobs = run?.status?.jobs ?? {};
-  return Object.keys(jobs).filter((id) => jobs[id]?.savedFiles !== undefined);
+  return Object.keys(jobs).filter((id) => jobs[id]?.savedFiles !== undefined && jobs[id].phase !== "Succeeded");
 }
 
 const groupsUntil = (hasFinished: boolean, object: KubeObject): string[] =>

@@ -1,9 +1,10 @@
 /** Records what must be known about saved workspaces when their Runtime is deleted, or gets another store. */
 import { maxSavedWorkNames, type Runtime, type RuntimeStatus } from "#api/kinds/runtime.ts";
-import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
-import type { Informers } from "#controllers/informers.ts";
+import { evictionThresholdOf } from "#api/workspace-eviction.ts";
+import { type Informers, savedJobsOf } from "#controllers/informers.ts";
 import { isIsolated } from "#controllers/pods.ts";
 import { isGone, type PoolChange, type PoolPod } from "./observe.ts";
 
@@ -28,14 +29,17 @@ export function withSavedWork(
 ): RuntimeStatus {
   const { namespace = "" } = runtime.metadata;
   const names = new Set<string>();
-  for (const { metadata } of informers.workspaces.byIndex("savedIn", keyOf(runtime))) {
+  for (const workspace of informers.workspaces.byIndex("savedIn", keyOf(runtime))) {
+    // This threshold marks the attempts of jobs that no Retry can continue.
+    if (evictionThresholdOf(workspace) === "HalfFull") continue;
+    const { metadata } = workspace;
     const job = metadata.labels?.[labels.job];
     const run = metadata.ownerReferences?.find(({ kind }) => kind === "WorkflowRun");
     names.add(job && run ? `job ${run.name}/${job}` : `workspace ${metadata.name}`);
   }
   for (const run of informers.workflowRuns.byIndex("hasSavedJob", namespace)) {
-    for (const [id, job] of Object.entries(run.status?.jobs ?? {})) {
-      if (job.savedFiles !== undefined && mayUse(job, runtime, informers)) names.add(`job ${run.metadata.name}/${id}`);
+    for (const id of savedJobsOf(run)) {
+      if (mayUse(run.status?.jobs?.[id]?.steps ?? [], runtime, informers)) names.add(`job ${run.metadata.name}/${id}`);
     }
   }
   if (names.size === 0) return status;
@@ -43,7 +47,7 @@ export function withSavedWork(
 }
 
 /** Only the Runs of a saved job name its Runtime. A job without Runs counts for each Runtime that saves workspaces. */
-function mayUse({ steps = [] }: JobStatus, { metadata, spec }: Runtime, { runs }: Informers): boolean {
+function mayUse(steps: readonly StepStatus[], { metadata, spec }: Runtime, { runs }: Informers): boolean {
   for (const { runName } of steps.flatMap((step) => [step, ...(step.steps ?? [])])) {
     const run = runName === undefined ? undefined : runs.get(`${metadata.namespace}/${runName}`);
     if (run !== undefined) return run.spec.runtime === metadata.name;

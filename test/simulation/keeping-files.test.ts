@@ -128,6 +128,27 @@ test("a Runtime names its saved jobs and workspaces for as long as they need its
   expect(savedWork()).toBeUndefined();
 });
 
+test("a Runtime does not name a saved job that has succeeded without needing its files again", async () => {
+  using calm = await cluster();
+  await calm.start([write, gate]);
+  await calm.deletePods();
+  await calm.until(() => calm.world.object(runtimes, "bash")?.status?.savedWork);
+  await calm.act("Resume");
+  expect(await calm.ended()).toMatchObject({ phase: "Succeeded" });
+  await calm.elapse(10_000);
+  expect(calm.world.object(runtimes, "bash")?.status?.savedWork).toBeUndefined();
+});
+
+test("a Runtime does not name a job that has succeeded on a terminating Pod", async () => {
+  using calm = await cluster();
+  await calm.start([write]);
+  await calm.deletePods();
+  expect(await calm.ended()).toMatchObject({ phase: "Succeeded" });
+  await calm.elapse(10_000);
+  expect(calm.workspace()?.status?.save?.archive).toBeDefined();
+  expect(calm.world.object(runtimes, "bash")?.status?.savedWork).toBeUndefined();
+});
+
 test.each([true, false])("a deleted Runtime follows saveWorkspaces: %s, also after a crash", async (saveWorkspaces) => {
   using calm = await cluster({ drain: { timeout: "5s" }, saveWorkspaces: !saveWorkspaces });
   await startBusy(calm, "data");
