@@ -65,3 +65,35 @@ test.each([
   const last = { ...laterJob(condition), needs: "deploy" };
   expect(suggestions({ ask: job(gate), deploy: laterJob("true"), last })).toEqual([]);
 });
+
+const concurrency = { group: "release", "cancel-in-progress": true };
+const replaceable = { ...job({ run: "true" }), concurrency };
+const notStopped = "always() && !failure() && !cancelled()";
+const noneCancelled = "!contains(needs.*.result, 'cancelled')";
+
+test.each<[string, Record<string, JobSpec>, string, string]>([
+  ["an optional gate", { ask: { ...optional, concurrency } }, notStopped, noneCancelled],
+  ["a required gate", { ask: { ...job(gate), concurrency } }, notStopped, "needs.ask.result == 'success'"],
+  ["a gate or stopped", { ask: { ...optional, concurrency } }, notRejected, `!cancelled() && ${noneCancelled}`],
+  ["a job before a gate", { build: replaceable, ask: { ...optional, needs: "build" } }, notStopped, "run.reason == ''"],
+])("a job that runs after the replacement of %s is reported", (_, earlier, wrong, check) => {
+  const right = `${wrong} && ${check}`;
+  expect(suggestions({ ...earlier, b: laterJob(wrong) })).toEqual([right]);
+  expect(suggestions({ ...earlier, b: laterJob(right) })).toEqual([]);
+});
+
+test.each([
+  "always()",
+  "!cancelled()",
+  "always() && needs.build.result == 'cancelled'",
+  `${notStopped} && needs.build.result == 'success'`,
+  `${notStopped} && needs.package.result == 'success'`,
+])("a job with %s after a job that can be replaced is not reported", (condition) => {
+  const jobs = {
+    build: replaceable,
+    package: { ...job({ run: "true" }), needs: "build" },
+    ask: { ...optional, needs: "package" },
+    last: { ...laterJob(condition), needs: ["build", "package", "ask"] },
+  };
+  expect(suggestions(jobs)).toEqual([]);
+});

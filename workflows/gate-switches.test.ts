@@ -83,3 +83,16 @@ test.each(["needs.approve.result", "env.ANSWER"])("a Stop passes a later job's s
   const deploy = { needs: "approve", if: "always()", env: { ANSWER: "${{ needs.approve.result }}" }, steps };
   expect(switchesOf({ approve, deploy }).canChangeWithoutInputs).toBe(true);
 });
+
+test.each([
+  ["!failure() && !cancelled()", true],
+  ["!failure() && !cancelled() && !contains(needs.*.result, 'cancelled')", false],
+])(
+  "a Retry and a replacement of the gate's job can undo a rejection before a job with %s: %s",
+  (condition, expected) => {
+    const deploy = { ...work, needs: "approve", if: condition };
+    const switches = switchesOf({ approve: { ...approve, concurrency: "release" }, deploy });
+    expect(switches.canChangeWithoutInputs).toBe(expected);
+    expect(switches.usesInput("version")).toBe(false);
+  },
+);

@@ -26,7 +26,7 @@ import { gatesPassedByStop, hasStatusFunction, isTooLargeToCheck } from "./stopp
 export interface GateSwitches {
   /** Whether an input reaches a switch. Any input can reach the outputs of a step or a job. */
   usesInput(name: string): boolean;
-  /** Whether a switch can depend on the attempt number, on a Stop, or on the answer to a gate that anyone may open. */
+  /** Whether a switch can depend on the attempt number, on a Stop or a replacement, or on the answer to a gate that anyone may open. */
   readonly canChangeWithoutInputs: boolean;
 }
 
@@ -97,7 +97,7 @@ function referencesOf(tree: Expr | undefined, isIgnored?: (tree: Expr) => boolea
   return path ? [path.slice(0, 2).join(".")] : childrenOf(tree).flatMap((each) => referencesOf(each, isIgnored));
 }
 
-/** Whether a Stop in the next attempt could start the work that a rejection has prevented. */
+/** Whether a Stop or a replacement in the next attempt could start the work that a rejection has prevented. */
 function isPassedByStop(gated: ReadonlySet<string>, spec: WorkflowSpec): boolean {
   const jobs = plainJobs(spec);
   return isTooLargeToCheck(jobs, gated) || !gatesPassedByStop(jobs, gated, hasApprovers).next().done;

@@ -1,4 +1,7 @@
-/** Finds work that respects the rejection of a gate, but runs as cleanup if the run is stopped before the answer. */
+/**
+ * Finds work that respects the rejection of a gate, but runs if the gate is never answered. That happens if the run is
+ * stopped, or if a concurrency group replaces the gate's job or one of its dependencies.
+ */
 import type { Expr } from "@actions/expressions";
 import { toData } from "./expressions/data.ts";
 import {
@@ -10,16 +13,22 @@ import {
   truthIn,
 } from "./expressions/partial.ts";
 import { asksStatus, usageOf } from "./expressions/usage.ts";
-import { ancestorsOf, buildGraph } from "./graph.ts";
+import { ancestorsOf, buildGraph, type JobGraph } from "./graph.ts";
 import type { PlainJob, PlainStep } from "./plain/model.ts";
 
 /** A gate, or a job that contains a gate, as a later condition sees it. */
-interface Gate {
+interface Gate extends Dependency {
   readonly context: "steps" | "needs";
+  /** The jobs whose replacement leaves the gate unanswered. */
+  readonly replaceable: readonly Dependency[];
+}
+
+/** An earlier step or job, as a later condition sees it. */
+interface Dependency {
   readonly name: string;
-  /** Whether the condition can read the gate's result. */
+  /** Whether the condition can read its result. */
   readonly isDirect: boolean;
-  /** Whether the step or job with this lowercase name runs only after an approval. */
+  /** Whether the step or job with this lowercase name runs only after it has succeeded. */
   guards(name: string): boolean;
 }
 
@@ -28,6 +37,8 @@ export interface PassedGate {
   /** Undefined if the job's own condition passes the gate. */
   readonly step?: PlainStep;
   readonly gate: Gate;
+  /** The job whose replacement passes the gate. Undefined if a Stop passes it. */
+  readonly replaced: string | undefined;
 }
 
 /** Also true for an invalid condition. */
@@ -48,22 +59,31 @@ export function* gatesPassedByStop(
   const { graph } = buildGraph(jobs, "");
   const ordinary = Object.entries(jobs).filter(([, job]) => !hasStatusFunction(job));
   const prerequisites = new Map(ordinary.map(([id]) => [id.toLowerCase(), new Set(ancestorsOf(id, graph))]));
+  const replaceable = new Map([...gated].map((id) => [id, replaceableUpTo(id, jobs, graph)]));
   for (const [jobId, job] of Object.entries(jobs)) {
     yield* passedInJob(jobId, job, isGate);
     if (!hasStatusFunction(job)) continue;
+    const asDependency = (name: string): Dependency => ({
+      name,
+      isDirect: job.needs.includes(name),
+      guards: (other) => prerequisites.get(other)?.has(name) === true,
+    });
     const gates = ancestorsOf(jobId, graph)
       .filter((id) => gated.has(id))
       .map(
-        (name): Gate => ({
+        (id): Gate => ({
+          ...asDependency(id),
           context: "needs",
-          name,
-          isDirect: job.needs.includes(name),
-          guards: (other) => prerequisites.get(other)?.has(name) === true,
+          replaceable: (replaceable.get(id) ?? []).map(asDependency),
         }),
       );
     if (gates.length > 0) yield* passedByLaterJob(jobId, job, gates);
   }
 }
+
+/** Returns the jobs that end as cancelled if they are replaced, among a job and its dependencies. A matrix fails instead. */
+const replaceableUpTo = (jobId: string, jobs: Readonly<Record<string, PlainJob>>, graph: JobGraph): string[] =>
+  [jobId, ...ancestorsOf(jobId, graph)].filter((id) => jobs[id]?.concurrency !== undefined && !jobs[id].strategy);
 
 function* passedInJob(
   jobId: string,
@@ -77,25 +97,27 @@ function* passedInJob(
     if (!hasStatusFunction(step)) ordinary.set(step.name.toLowerCase(), index);
     // A job that is stopping skips its gates.
     else if (step.suspend === undefined) {
-      const gate = findPassed(parseCondition(step.if), gates, situationOf);
-      if (gate !== undefined) yield { jobId, step, gate };
+      const passed = findPassed(parseCondition(step.if), gates, situationOf);
+      if (passed !== undefined) yield { jobId, step, ...passed };
     }
     const guards = (other: string) => (ordinary.get(other) ?? -1) > index;
-    if (isGate(step)) gates.unshift({ context: "steps", name: step.name, isDirect: true, guards });
+    if (isGate(step)) gates.unshift({ context: "steps", name: step.name, isDirect: true, guards, replaceable: [] });
   }
 }
 
 function* passedByLaterJob(jobId: string, job: PlainJob, gates: readonly Gate[]): Generator<PassedGate> {
   const tree = parseCondition(job.if);
   const passed = findPassed(tree, gates, situationOf);
-  if (passed !== undefined) yield { jobId, gate: passed };
+  if (passed !== undefined) yield { jobId, ...passed };
   if (passed !== undefined || tree === undefined) return;
   // A job that runs regardless of a gate can leave the check to its steps.
-  const unchecked = gates.filter((gate) => stops.some((stop) => truthIn(situationOf(gate, stop), tree) !== false));
+  const unchecked = gates.filter((gate) =>
+    unansweredEndings(gate).some((ending) => truthIn(situationOf(gate, ending), tree) !== false),
+  );
   const situationOfStep = inStepsOf(job);
   for (const step of job.steps?.filter((each) => each.if !== undefined) ?? []) {
-    const gate = findPassed(parseCondition(step.if), unchecked, situationOfStep);
-    if (gate !== undefined) yield { jobId, step, gate };
+    const passedByStep = findPassed(parseCondition(step.if), unchecked, situationOfStep);
+    if (passedByStep !== undefined) yield { jobId, step, ...passedByStep };
   }
 }
 
@@ -103,6 +125,8 @@ function* passedByLaterJob(jobId: string, job: PlainJob, gates: readonly Gate[])
 interface Ending {
   readonly result: "success" | "failure" | "cancelled" | "skipped";
   readonly hasOtherFailure: boolean;
+  /** Set if the gate has ended because this job was replaced. The run is then not stopping. */
+  readonly replaced?: Dependency;
 }
 
 /** A Stop cancels a gate that is waiting, and skips a gate that has not asked yet. */
@@ -110,25 +134,53 @@ const stops: readonly Ending[] = (["cancelled", "skipped"] as const).flatMap((re
   [false, true].map((hasOtherFailure) => ({ result, hasOtherFailure })),
 );
 
-/** Ignores cleanup such as `if: cancelled()`, which an approval does not start. An invalid condition passes any gate. */
-function findPassed(tree: Expr | undefined, gates: readonly Gate[], assume: typeof situationOf): Gate | undefined {
-  if (tree === undefined) return gates[0];
-  return gates.find((gate) =>
-    stops.some((stop) => {
-      const rejected = assume(gate, { ...stop, result: "failure" });
-      const approved = assume(gate, { ...stop, result: "success" });
-      return canBecomeTrue(tree, rejected, assume(gate, stop)) && canBecomeTrue(tree, rejected, approved);
-    }),
+function unansweredEndings({ name, replaceable }: Gate): Ending[] {
+  const replacements = replaceable.flatMap((replaced) =>
+    [false, true].map(
+      (hasOtherFailure): Ending => ({
+        result: replaced.name === name ? "cancelled" : "skipped",
+        hasOtherFailure,
+        replaced,
+      }),
+    ),
   );
+  return [...stops, ...replacements];
 }
 
-function situationOf(gate: Gate, { result, hasOtherFailure }: Ending): Situation {
-  const cancelled = result === "cancelled" || result === "skipped";
+/** Ignores cleanup such as `if: cancelled()`, which an approval does not start. An invalid condition passes any gate. */
+function findPassed(
+  tree: Expr | undefined,
+  gates: readonly Gate[],
+  assume: typeof situationOf,
+): Pick<PassedGate, "gate" | "replaced"> | undefined {
+  for (const gate of gates) {
+    const passing = unansweredEndings(gate).find((ending) => {
+      if (tree === undefined) return true;
+      const { hasOtherFailure } = ending;
+      const rejected = assume(gate, { result: "failure", hasOtherFailure });
+      const approved = assume(gate, { result: "success", hasOtherFailure });
+      return canBecomeTrue(tree, rejected, assume(gate, ending)) && canBecomeTrue(tree, rejected, approved);
+    });
+    if (passing !== undefined) return { gate, replaced: passing.replaced?.name };
+  }
+  return undefined;
+}
+
+function situationOf(gate: Gate, { result, hasOtherFailure, replaced }: Ending): Situation {
+  const isUnanswered = result === "cancelled" || result === "skipped";
+  const cancelled = isUnanswered && replaced === undefined;
   const failure = hasOtherFailure || result === "failure";
   const jobStatus = cancelled ? "cancelled" : failure ? "failure" : "success";
+  function resultOf(name: string): string | undefined {
+    if (name === gate.name.toLowerCase()) return result;
+    if (name === replaced?.name.toLowerCase()) return "cancelled";
+    if (replaced?.guards(name)) return "skipped";
+    if (!gate.guards(name)) return undefined;
+    return result === "success" ? "success" : "skipped";
+  }
   function valueAt([context, name, field]: readonly string[]): PartialValue | undefined {
     const varying = `unknown after ${result}`;
-    if (context === "run" && name === "reason" && cancelled) return toData("Stopped");
+    if (context === "run" && name === "reason" && isUnanswered) return toData(cancelled ? "Stopped" : "Superseded");
     if (context === "run" && (name === "reason" || name === "message"))
       return result === "success" ? toData("") : varying;
     if (context === "job" && gate.context === "steps" && name === "status") return toData(jobStatus);
@@ -136,14 +188,16 @@ function situationOf(gate: Gate, { result, hasOtherFailure }: Ending): Situation
     if ((context === "jobs" ? "needs" : context) !== gate.context || field === "outputs") return undefined;
     if (name === undefined) return varying;
     const isResult = field === "result" || field === "outcome" || field === "conclusion";
-    if (name === gate.name.toLowerCase()) return isResult ? toData(result) : varying;
-    return isResult && gate.guards(name) ? toData(result === "success" ? "success" : "skipped") : undefined;
+    if (!isResult) return name === gate.name.toLowerCase() ? varying : undefined;
+    const known = resultOf(name);
+    return known && toData(known);
   }
   function hasResult(wanted: string): boolean | undefined {
     if (gate.context === "needs" && gate.isDirect && wanted === result) return true;
+    if (replaced?.isDirect && wanted === "cancelled") return true;
     return wanted === "failure" ? hasOtherFailure : undefined;
   }
-  return { status: { success: !failure && !cancelled, failure, cancelled }, valueAt, hasResult };
+  return { status: { success: !failure && !isUnanswered, failure, cancelled }, valueAt, hasResult };
 }
 
 /** The status functions of a step describe its own job, and the job's variables can contain the gate's result. */
@@ -167,10 +221,12 @@ const pathsIn = (value: unknown): (readonly string[])[] =>
 /** Limits the time of an admission request. */
 const maxCost = 500_000;
 
-/** Whether the number of gates times the length of all conditions exceeds the limit for {@link gatesPassedByStop}. */
+/** Whether the number of gates and replacements times the length of all conditions exceeds the limit for {@link gatesPassedByStop}. */
 export function isTooLargeToCheck(jobs: Readonly<Record<string, PlainJob>>, gated: ReadonlySet<string>): boolean {
   const steps = Object.values(jobs).flatMap((job) => job.steps ?? []);
   const gates = Math.max(gated.size, steps.filter(({ suspend }) => suspend).length);
+  const { graph } = buildGraph(jobs, "");
+  const replacements = [...gated].flatMap((id) => replaceableUpTo(id, jobs, graph)).length;
   const length = [...Object.values(jobs), ...steps].reduce((sum, work) => sum + String(work.if ?? "").length, 0);
-  return gates * length > maxCost;
+  return (gates + replacements) * length > maxCost;
 }

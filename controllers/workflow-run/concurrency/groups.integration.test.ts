@@ -306,3 +306,22 @@ test.each([
     expect(ends.flatMap((status, index) => (status?.phase === "Succeeded" ? [] : index))).toEqual(failed);
   }
 });
+
+test("the conditions that lint suggests keep a job from running after its gate was replaced", async () => {
+  const after = (check: string) => waits("1s", { needs: "ask", if: `!failure() && !cancelled() && ${check}` });
+  const { inTurn, all } = await world({
+    jobs: {
+      ask: job([{ suspend: {} }], { concurrency: { group: "g", "cancel-in-progress": true } }),
+      unchecked: after("true"),
+      direct: after("!contains(needs.*.result, 'cancelled')"),
+      indirect: after("run.reason == ''"),
+    },
+  });
+  await inTurn("older", "newer");
+  expect((await all()).find(({ metadata }) => metadata.name === "older")?.status?.jobs).toMatchObject({
+    ask: { phase: "Cancelled", reason: "Superseded" },
+    unchecked: { startTime: expect.any(String) },
+    direct: { phase: "Skipped" },
+    indirect: { phase: "Skipped" },
+  });
+});
