@@ -220,7 +220,7 @@ const workflow = {
   Terminated: ["The run was terminated.", "If this was not intended, run krt workflow retry NAME."],
   Suspended: [
     "The run is suspended. Running steps continue, but nothing new starts.",
-    "Resume the run with krt workflow resume NAME, or with a WorkflowAction.",
+    "Resume the run with krt workflow resume NAME, or with a WorkflowAction. This also approves its waiting gates.",
   ],
   Resumed: ["The run is no longer suspended.", "No action is needed."],
   WaitsForResume: [
