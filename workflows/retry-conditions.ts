@@ -1,6 +1,7 @@
 /** Determines what the `if` of a finished job means for a Retry. */
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { evaluateCondition } from "./expressions/evaluate.ts";
+import { conditionUsesOutputs } from "./input-use.ts";
 import type { JobPlan, RunValues } from "./plan.ts";
 import { headValues, memberOf, progressOfNeeds } from "./values.ts";
 
@@ -41,6 +42,30 @@ export function wouldRun(
     if (phase !== undefined) assumed[id] = { phase, outputs: memberOf(jobs, id)?.outputs ?? {} };
   }
   return !isNowExcluded(job, assumed, values);
+}
+
+/**
+ * Whether the failure of a dependency would keep a job from running, but its cancellation might not, as with `!failure()`.
+ *
+ * @param reopened the jobs that get a new result
+ */
+export function toleratesCancellationOf(
+  job: JobPlan,
+  dependency: string,
+  jobs: Jobs,
+  values: RunValues,
+  reopened: ReadonlyMap<string, unknown>,
+): boolean {
+  if (job.if?.asksStatus !== true) return false;
+  const runsAfter = (phase: JobStatus["phase"]) =>
+    wouldRun(job, jobs, values, (id) => {
+      if (id === dependency) return phase;
+      return reopened.has(id) ? "Succeeded" : undefined;
+    });
+  if (runsAfter("Failed")) return false;
+  // The outputs of the new attempt are unknown, so they might make the condition true.
+  const reopenedNeeds = job.needs.filter((id) => reopened.has(id));
+  return runsAfter("Cancelled") || runsAfter("Skipped") || conditionUsesOutputs(job, reopenedNeeds);
 }
 
 function holds(job: JobPlan, jobs: Jobs, values: RunValues, stopReason = ""): boolean {

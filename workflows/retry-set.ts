@@ -8,9 +8,9 @@ import { matrixUsesInputs, usesInputs, usesStrategy } from "./input-use.ts";
 import { instanceKey, instancesOf } from "./matrix.ts";
 import { matchesNode, type Node, type NodeFieldSelector } from "./node-field-selector.ts";
 import { callOf, gateOf, hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
-import { isCleanupJob, isNoLongerExcluded, isNowExcluded } from "./retry-conditions.ts";
+import { isCleanupJob, isNoLongerExcluded, isNowExcluded, toleratesCancellationOf } from "./retry-conditions.ts";
 import { stepKind } from "./steps/kinds.ts";
-import { undoneJobs } from "./undone-jobs.ts";
+import { type UndoContext, undoneJobs } from "./undone-jobs.ts";
 import { headValues, memberOf } from "./values.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
@@ -86,25 +86,50 @@ function addDependentsAndUndone(plan: WorkflowPlan, jobs: Jobs, values: RunValue
   if (undone.length > 0) addDependentsAndUndone(plan, jobs, values, set);
 }
 
-/**
- * A Retry and a Stop replace a rejection with a cancellation, which a condition such as `!failure()` accepts. The gate must therefore
- * ask before a later job runs again. Its stopped dependencies also run, because the gate would otherwise be skipped.
- */
+/** Anyone who may retry a run could otherwise replace a rejection with a Stop, so a gate with approvers always asks again. */
 function addStoppedApprovals(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice, set: Map<string, Rerun>): void {
-  const all = [...plan.jobs.values()];
-  const earlier = new Set(all.filter(({ id }) => set.has(id)).flatMap(({ ancestors }) => ancestors));
-  const gates = all.filter((job) => earlier.has(job.id) && hasApprovers(job) && isUndecided(memberOf(jobs, job.id)));
-  const needed = new Set(gates.flatMap(({ id, ancestors }) => [id, ...ancestors]));
-  const unfinished = { restartSuccessful: false, changed: choice.changed, values: choice.values };
-  const sizeBefore = set.size;
-  for (const job of all.filter(({ id }) => needed.has(id) && !set.has(id) && wasStopped(memberOf(jobs, id)))) {
-    const rerun = chosenOf(plan, job, jobs, unfinished);
-    if (rerun === undefined || (typeof rerun === "object" && "error" in rerun)) continue;
-    set.set(job.id, isNowExcluded(job, jobs, choice.values) ? "all" : rerun);
-  }
-  if (set.size === sizeBefore) return;
+  const earlier = new Set([...set.keys()].flatMap((id) => plan.jobs.get(id)?.ancestors ?? []));
+  const gates = [
+    ...plan.jobs
+      .values()
+      .filter((job) => earlier.has(job.id) && hasApprovers(job) && isUndecided(memberOf(jobs, job.id))),
+    ...bypassedGates({ plan, jobs, values: choice.values, set }),
+  ];
+  const added = [...stoppedWorkOf(gates, plan, jobs, choice)].filter(([id]) => !set.has(id));
+  if (added.length === 0) return;
+  for (const [id, rerun] of added) set.set(id, rerun);
   addDependentsAndUndone(plan, jobs, choice.values, set);
   addStoppedApprovals(plan, jobs, choice, set);
+}
+
+/** Returns the jobs with unanswered gates that a job in the set could run after, although a rejection would stop it. */
+export function bypassedGates({ plan, jobs, values, set, skipped }: UndoContext): JobPlan[] {
+  const all = [...plan.jobs.values()];
+  const running = all.filter(({ id }) => set.has(id) && !skipped?.has(id));
+  const stopped = new Set(all.map(({ id }) => id).filter((id) => !set.has(id) && wasStopped(memberOf(jobs, id))));
+  return all
+    .filter((gate) => hasGate(gate) && isUndecided(memberOf(jobs, gate.id)))
+    .filter(({ id, ancestors }) => [id, ...ancestors].some((each) => stopped.has(each)))
+    .filter(({ id }) =>
+      running.some((job) => job.ancestors.includes(id) && toleratesCancellationOf(job, id, jobs, values, set)),
+    );
+}
+
+/** Returns the stopped jobs that must run again so that the gates ask. A gate is skipped if one of its dependencies stays stopped. */
+export function stoppedWorkOf(
+  gates: readonly JobPlan[],
+  plan: WorkflowPlan,
+  jobs: Jobs,
+  { changed, values }: Pick<RetryChoice, "changed" | "values">,
+): RetrySet {
+  const needed = new Set(gates.flatMap(({ id, ancestors }) => [id, ...ancestors]));
+  const stopped = new Map<string, Rerun>();
+  for (const job of plan.jobs.values().filter(({ id }) => needed.has(id) && wasStopped(memberOf(jobs, id)))) {
+    const rerun = chosenOf(plan, job, jobs, { restartSuccessful: false, changed, values });
+    if (rerun === undefined || (typeof rerun === "object" && "error" in rerun)) continue;
+    stopped.set(job.id, isNowExcluded(job, jobs, values) ? "all" : rerun);
+  }
+  return stopped;
 }
 
 const hasApprovers = (job: JobPlan): boolean =>

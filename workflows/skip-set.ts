@@ -1,7 +1,7 @@
 /** Selects the jobs that get a new result when a user skips failed jobs. */
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { JobPlan, RunValues, WorkflowPlan } from "./plan.ts";
-import { instanceKeys, type Placed, type Rerun, type RetrySet } from "./retry-set.ts";
+import { bypassedGates, instanceKeys, type Placed, type Rerun, type RetrySet, stoppedWorkOf } from "./retry-set.ts";
 import { undoneJobs } from "./undone-jobs.ts";
 import { memberOf } from "./values.ts";
 
@@ -18,27 +18,37 @@ interface SkipChoice {
 export interface SkipSet {
   /** The selected jobs, the repeated jobs, and the dependents of both. */
   readonly set: RetrySet;
-  /** The jobs that must run again because of their gates, or because they were undone. */
+  /** The jobs that must run again because a gate must ask, or because they were undone. */
   readonly repeated: ReadonlySet<string>;
 }
 
 export function skipSet(plan: WorkflowPlan, jobs: Jobs, { selected, unapproved, values }: SkipChoice): SkipSet {
-  const repeated = new Set(unapproved);
+  const repeated = new Map<string, Rerun>(unapproved.map((id) => [id, "all"]));
   const skipped = new Set([...selected].filter((id) => !instancesOf(jobs, id).some(({ runs }) => runs)));
   for (;;) {
-    const set = new Map<string, Rerun>();
-    for (const [id, job] of plan.jobs) {
-      const instances = instancesOf(jobs, id);
-      const follows = (ids: ReadonlySet<string>) => job.ancestors.some((ancestor) => ids.has(ancestor));
-      if (follows(selected)) set.set(id, "all");
-      else if (selected.has(id)) set.set(id, instances.length > 0 ? instances : "all");
-      else if (repeated.has(id) || (follows(repeated) && !staysSkipped(job, jobs))) set.set(id, "all");
-    }
-    const undone = undoneJobs({ plan, jobs, values, set, skipped });
-    const added = undone.filter((id) => set.get(id) !== "all" && !repeated.has(id));
-    if (added.length === 0) return { set, repeated };
-    for (const id of added) repeated.add(id);
+    const set = withDependents(plan, jobs, selected, repeated);
+    const context = { plan, jobs, values, set, skipped };
+    const undone = undoneJobs(context).filter((id) => set.get(id) !== "all" && repeated.get(id) !== "all");
+    const forGates = stoppedWorkOf(bypassedGates(context), plan, jobs, { changed: new Set(), values });
+    const stopped = [...forGates].filter(([id]) => !set.has(id));
+    if (undone.length === 0 && stopped.length === 0) return { set, repeated: new Set(repeated.keys()) };
+    for (const [id, rerun] of stopped) repeated.set(id, rerun);
+    for (const id of undone) repeated.set(id, "all");
   }
+}
+
+function withDependents(plan: WorkflowPlan, jobs: Jobs, selected: ReadonlySet<string>, repeated: RetrySet): RetrySet {
+  const set = new Map<string, Rerun>();
+  for (const [id, job] of plan.jobs) {
+    const instances = instancesOf(jobs, id);
+    const ownRerun = repeated.get(id);
+    const follows = (ids: ReadonlySet<string> | RetrySet) => job.ancestors.some((ancestor) => ids.has(ancestor));
+    if (follows(selected)) set.set(id, "all");
+    else if (selected.has(id)) set.set(id, instances.length > 0 ? instances : "all");
+    else if (follows(repeated) && !staysSkipped(job, jobs)) set.set(id, "all");
+    else if (ownRerun !== undefined) set.set(id, ownRerun);
+  }
+  return set;
 }
 
 /** Otherwise, the Skips of two jobs after the same gate would reverse each other. A job with a condition must evaluate it again. */

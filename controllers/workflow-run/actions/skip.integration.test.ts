@@ -117,3 +117,55 @@ test("each Skip that supplies a value asks an earlier gate again, and a rejectio
   await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", jobs: { deploy: { phase: "Skipped" } } });
 });
+
+const approve = job([], { steps: [{ name: "ask", suspend: { approvers: { users: ["ann"] } } }] });
+const afterOptionalGate = job(["one"], { needs: ["build", "approve"], if: "!failure() && !cancelled()" });
+
+const retryBuild = () => world.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=build" } });
+
+test.each([
+  ["Skip", "with approvers", () => skip("build"), approve],
+  ["Skip", "without approvers", () => skip("build"), gated()],
+  ["Retry", "without approvers", retryBuild, gated()],
+])("a %s reopens a stopped gate %s that a later job would pass", async (_, __, act, gate) => {
+  await world.run("ci", { build: job(["one"]), approve: gate, other: gate, deploy: afterOptionalGate });
+  await world.finish("ci", "build", "one", "Failed");
+  await world.ask("ci", "Stop");
+  await act();
+  expect(await jobs()).toMatchObject({
+    approve: { phase: "Suspended" },
+    other: { phase: "Cancelled" },
+    deploy: { phase: "Waiting" },
+  });
+});
+
+test.each([
+  ["success()", "Cancelled"],
+  ["!cancelled()", "Cancelled"],
+  ["!cancelled() && needs.approve.result == 'success'", "Cancelled"],
+  ["!cancelled() && needs.approve.result != 'failure'", "Suspended"],
+  ["!failure() && !cancelled() && needs.build.outputs.image == 'v2'", "Suspended"],
+])("after a Skip, a stopped gate before a job with %s is %s", async (condition, phase) => {
+  const build = job(["one"], { outputs: { image: "v1" } });
+  await world.run("ci", { build, approve, deploy: { ...afterOptionalGate, if: condition } });
+  await world.finish("ci", "build", "one", "Failed");
+  await world.ask("ci", "Stop");
+  expect(await skip("build", { image: "v2" })).toMatchObject({ reason: "ActionApplied" });
+  expect((await jobs()).approve?.phase).toBe(phase);
+});
+
+test("the stopped dependencies of such a gate run again, and keep their successful instances", async () => {
+  await world.run("ci", {
+    build: job(["one"]),
+    scan: job(["one"], { strategy: { matrix: { n: [1, 2] } } }),
+    approve: { ...approve, needs: ["build", "scan"] },
+    deploy: afterOptionalGate,
+  });
+  await world.finish("ci", "build", "one", "Failed");
+  await world.finish("ci", "scan.0", "one");
+  await world.ask("ci", "Stop");
+  await world.finish("ci", "scan.1", "one", "Cancelled");
+  expect((await skip("build")).message).toContain("3 jobs will run again (scan.1, approve and deploy)");
+  await world.finish("ci", "scan.1", "one");
+  expect(await jobs()).toMatchObject({ approve: { phase: "Suspended" }, deploy: { phase: "Waiting" } });
+});

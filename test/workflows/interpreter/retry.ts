@@ -19,6 +19,7 @@ import {
   runContexts,
   type StoredRun,
 } from "./state.ts";
+import { mightBypass, stoppedForApproval } from "./stopped-gates.ts";
 import { isUndone, mayBeUndone, undoesOf, undoneAndNeeded } from "./undone.ts";
 import { declarationsOf, expandMatrix, resolveInputs } from "./values.ts";
 
@@ -66,9 +67,8 @@ export function applyRetry(
     return [...causes, ...dependentsOf(causes)].some((affected) => dependenciesOf(workflow, affected).includes(id));
   });
 
-  /** The stopped jobs that run again so that a gate with approvers asks. */
+  /** The stopped jobs that run again so that a gate asks. */
   const forApproval: string[] = [];
-  const isUndecided = (id: string) => resultOf(id).phase === "Cancelled" || neverRan(resultOf(id));
   const isSelected = (id: string, result: JobResult, index?: number) => {
     if (forApproval.includes(id)) return conclusionOf(result) !== "success";
     const { nodeFieldSelector = "type=Job", restartSuccessful = false } = retry;
@@ -93,10 +93,10 @@ export function applyRetry(
     const causes = [...requested, ...gated, ...forCleanup];
     forCleanup.push(...undoneAndNeeded(current, [...causes, ...dependentsOf(causes)], applied));
     const again = [...causes, ...dependentsOf(causes)];
-    const stopped = [...new Set(again.flatMap((id) => dependenciesOf(workflow, id)))]
-      .filter((id) => hasApprovers(program, specOf(id)) && isUndecided(id))
-      .flatMap((id) => [id, ...dependenciesOf(workflow, id)])
-      .filter((id) => !again.includes(id) && isUndecided(id) && isUnfinished(resultOf(id)));
+    const mustAsk = (gate: string, later: string) =>
+      hasApprovers(program, specOf(gate)) ||
+      (hasGate(program, specOf(gate)) && mightBypass(current, later, gate, again));
+    const stopped = stoppedForApproval(old, again, mustAsk).filter((id) => !again.includes(id));
     forApproval.push(...stopped);
     requested.push(...stopped);
   }

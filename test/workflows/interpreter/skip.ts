@@ -18,6 +18,7 @@ import {
   required,
   type StoredRun,
 } from "./state.ts";
+import { mightBypass, stoppedForApproval } from "./stopped-gates.ts";
 import { isUndone, runsIf, undoesOf, undoneAndNeeded } from "./undone.ts";
 import { declarationsOf } from "./values.ts";
 
@@ -73,10 +74,18 @@ export function applySkip(
   }
   const repeated = gated.filter((other) => other !== id);
   const notRunning = instances?.some(({ isFailFastVictim }) => isFailFastVictim) ? undefined : id;
+  /** The repeated jobs that only finish their work, so that a gate asks. */
+  const continuing = new Set<string>();
   for (const _round of old.jobs) {
     const known = reopenedBy(old, id, repeated);
     const undone = undoneAndNeeded(current, known, applied, notRunning);
-    repeated.push(...undone.filter((other) => !known.includes(other) || (other === id && instances)));
+    const running = known.filter((other) => other !== notRunning);
+    const mustAsk = (gate: string, later: string) =>
+      hasGate(program, required(workflow.jobs[gate])) && mightBypass(current, later, gate, known);
+    const stopped = stoppedForApproval(old, running, mustAsk).filter((other) => !known.includes(other));
+    repeated.push(...stopped, ...undone.filter((other) => !known.includes(other) || (other === id && instances)));
+    for (const other of stopped) continuing.add(other);
+    for (const other of undone) continuing.delete(other);
   }
   const reopened = reopenedBy(old, id, repeated);
   const followsRepeat = [id, ...dependenciesOf(workflow, id)].some((other) => repeated.includes(other));
@@ -97,11 +106,28 @@ export function applySkip(
     else if (called && !isUndone(old, id))
       next.continuedCalls.set(key, { last: called, next: required(applyRetry(program, called, {}, applied, true)) });
   }
+  for (const other of continuing) {
+    applied.add("Skip: a stopped gate asks again");
+    if (!dependenciesOf(workflow, other).some((need) => reopened.includes(need)))
+      keepFinishedWork(program, old, next, other, applied);
+  }
   const producers = new Map(next.jobs);
   if (instances && notRunning) producers.set(id, { ...skipped, instances: [...next.keptInstances.values()] });
   if (lacksKeptArtifact(old, next, producers)) return undefined;
   applied.add(instances ? "Skip: skips an instance" : "Skip: skips a job");
   return next;
+}
+
+/** A stopped job keeps its successful instances and its child runs, as in a Retry. */
+function keepFinishedWork(program: Program, old: StoredRun, next: StoredRun, id: string, applied: Set<string>): void {
+  const passesAttempt = JSON.stringify(old.workflow.jobs[id]?.with ?? {}).includes("run.attempt");
+  for (const member of membersOf(old, id)) {
+    const { matrix, called } = member;
+    const key = instanceKey(id, matrix);
+    if (conclusionOf(member) === "success") next.keptInstances.set(key, member);
+    else if (called && !passesAttempt && !isUndone(old, id))
+      next.continuedCalls.set(key, { last: called, next: required(applyRetry(program, called, {}, applied, true)) });
+  }
 }
 
 /** Returns the jobs with gates that come before a job that the outputs of the skipped job affect. */

@@ -1,0 +1,30 @@
+/** Follows "Stopped gates" in docs/reference/workflow-rules.md. */
+import { hasStatusFunction } from "./expressions.ts";
+import { dependenciesOf, isUnfinished, neverRan, type Phase, required, type StoredRun } from "./state.ts";
+import { runsIf } from "./undone.ts";
+
+/** Reports whether a job that runs again respects the rejection of an earlier gate, but might not wait for its answer. */
+export function mightBypass(run: StoredRun, id: string, gate: string, reopened: readonly string[]): boolean {
+  const condition = run.workflow.jobs[id]?.if;
+  const successes = reopened.map((other) => [other, "Succeeded"] as const);
+  const runsAfter = (phase: Phase) => runsIf(run, id, [...successes, [gate, phase]]);
+  if (!hasStatusFunction(condition) || runsAfter("Failed")) return false;
+  const readsNewOutputs = reopened.some((need) =>
+    new RegExp(`needs\\.${need}\\.(outputs|instances)`).test(`${condition}`),
+  );
+  return runsAfter("Cancelled") || runsAfter("Skipped") || readsNewOutputs;
+}
+
+/** Returns the stopped gates that must ask before the given jobs run, and the stopped dependencies of those gates. */
+export function stoppedForApproval(
+  { workflow, jobs }: StoredRun,
+  running: readonly string[],
+  mustAsk: (gate: string, laterJob: string) => boolean,
+): string[] {
+  const resultOf = (id: string) => required(jobs.get(id));
+  const isUndecided = (id: string) => resultOf(id).phase === "Cancelled" || neverRan(resultOf(id));
+  return [...new Set(running)]
+    .flatMap((id) => dependenciesOf(workflow, id).filter((gate) => isUndecided(gate) && mustAsk(gate, id)))
+    .flatMap((id) => [id, ...dependenciesOf(workflow, id)])
+    .filter((id) => isUndecided(id) && isUnfinished(resultOf(id)));
+}
