@@ -3,6 +3,7 @@ import { archive } from "./archive.ts";
 import { includedStores, objects } from "./capacity.ts";
 import { confinement } from "./confinement.ts";
 import { type CheckContext, type Finding, read } from "./finding.ts";
+import { history } from "./history/check.ts";
 import { autoscalers, istio, restoredData, restoredWork, signingKey } from "./integrations.ts";
 import { clientSubjects, eksAccess, nodeRestrictions } from "./managed.ts";
 import { apiServices, certificates, clocks, components, versions } from "./platform.ts";
@@ -34,6 +35,7 @@ export async function* examine(context: CheckContext): AsyncGenerator<Finding & 
       "restored work": restoredWork,
       "restored data": restoredData,
       objects,
+      history,
       "included store": includedStores,
     }),
     webhook,
