@@ -338,7 +338,8 @@ const workflowRun = defineKind({
     wide(text("Message", ".status.message", "Human-readable details about the current state.")),
     wide(text("Waits", ".status.waiting.message", "Which job is waiting, and why.")),
   ],
-  selectable: [],
+  // An empty value selects the unfinished runs.
+  selectable: [".status.completionTime"],
   conditions: {
     Succeeded: "True if the run succeeded, and False if it did not. Absent until the run finishes.",
     Finished: "The run has finished, with any outcome. The condition is absent before that.",

@@ -47,8 +47,17 @@ test("every flag can be set", () => {
   expect(deprecatedFields).toBe("ignore");
 });
 
+test("the latest runs of Workflows are part of a retention only if it has a limit", () => {
+  const runs = "--retention-runs-per-workflow=10";
+  const limit = "--retention-max-objects=50";
+  expect(parseFlags([...needed, limit, runs], env).retention).toEqual({ maxObjects: 50, runsPerWorkflow: 10 });
+  expect(parseFlags([...needed, limit], env).retention).toEqual({ maxObjects: 50 });
+  expect(parseFlags([...needed, runs], env).retention).toBeUndefined();
+});
+
 test.each([
   ["no image", ["--agent-role=r"], "kruntimes controller: --image is required"],
+  ["zero runs per Workflow", [...needed, "--retention-runs-per-workflow=0"], "must be a positive integer"],
   ["no role for agents", ["--image=i"], "--agent-role is required"],
   ["an unknown pull policy", [...needed, "--image-pull-policy=Sometimes"], "one of Always, IfNotPresent, Never"],
   [

@@ -64,6 +64,7 @@ export function parseFlags(
     "archive-cluster-retention",
     "retention-max-age",
     "retention-max-objects",
+    "retention-runs-per-workflow",
     "tracing-endpoint",
     "deprecated-spec-fields",
   ] as const;
@@ -79,7 +80,11 @@ export function parseFlags(
   };
   return {
     ...((retention || clusterRetention) && { archive }),
-    ...retentionFlags(values["retention-max-age"], values["retention-max-objects"]),
+    ...retentionFlags(
+      values["retention-max-age"],
+      values["retention-max-objects"],
+      values["retention-runs-per-workflow"],
+    ),
     ...(tracingEndpoint && { tracingEndpoint }),
     component: componentFlags(component, values, env),
     pool: {
@@ -108,7 +113,16 @@ export function parseFlags(
   };
 }
 
-function retentionFlags(age: string | undefined, objects: string | undefined): Pick<ControllerFlags, "retention"> {
+function retentionFlags(
+  age: string | undefined,
+  objects: string | undefined,
+  runs: string | undefined,
+): Pick<ControllerFlags, "retention"> {
+  if (runs && !/^[1-9]\d*$/.test(runs))
+    throw new UsageError(
+      component,
+      `--retention-runs-per-workflow=${runs} must be a positive integer; omit it to turn it off`,
+    );
   if (!age && !objects) return {};
   const maxAgeSeconds = age ? seconds("retention-max-age", age) : undefined;
   if (maxAgeSeconds === 0)
@@ -118,7 +132,9 @@ function retentionFlags(age: string | undefined, objects: string | undefined): P
       component,
       `--retention-max-objects=${objects} must be a positive integer; omit it for no limit`,
     );
-  return { retention: { maxAgeSeconds, maxObjects: objects ? Number(objects) : undefined } };
+  const maxObjects = objects ? Number(objects) : undefined;
+  const runsPerWorkflow = runs ? Number(runs) : undefined;
+  return { retention: { maxAgeSeconds, maxObjects, runsPerWorkflow } };
 }
 
 function resources(name: string, text: string | undefined): ClusterSettings["agentResources"] {

@@ -73,7 +73,7 @@ export function createControllers(base: ControllerDeps, settings: ControllerSett
     createWorkflowActionController(deps, informers, settings.actions),
     createWorkflowRestore(deps, informers),
     createWorkflowTemplate(deps, informers),
-    createWorkflowSchedule(deps, informers),
+    createWorkflowSchedule(deps, informers, settings.retention),
     createWorkflowResult(deps, informers),
     createWorkflowExec(deps, informers),
     createRunTtl(deps, informers),

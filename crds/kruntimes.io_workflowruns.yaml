@@ -61,6 +61,8 @@ spec:
           jsonPath: .status.waiting.message
           description: Which job is waiting, and why.
           priority: 1
+      selectableFields:
+        - jsonPath: .status.completionTime
       subresources:
         status: {}
       schema:

@@ -2,3 +2,4 @@
 retention:
   maxAge: 720h
   maxObjects: 20000
+  runsPerWorkflow: 10

@@ -22,13 +22,16 @@ controlPlane:
   # templates, set this to `false` for the second release.
   enabled: true
 
-# Deletes finished Runs, WorkflowRuns and Batches that have no TTL. `scripts/install.sh` sets both limits for a first installation.
+# Deletes finished Runs, WorkflowRuns and Batches that have no TTL. `scripts/install.sh` sets all three values for a first installation.
 # See docs/operations/administration.md.
 retention:
   # How long finished work is kept, for example `720h`. If empty, there is no age limit.
   maxAge: ""
   # Number of finished objects that each namespace keeps, including one Run for each workflow step. If 0, there is no limit.
   maxObjects: 0
+  # Number of latest successful runs, and of latest failed runs, that each Workflow keeps beyond `maxObjects`. If this is not 0 and
+  # you have set a limit, the retention also overrides the default history limits of schedules.
+  runsPerWorkflow: 0
 
 # The archive stores finished WorkflowRuns in PostgreSQL.
 archive:

@@ -3,26 +3,29 @@ import { keepUntil } from "#api/keep-until.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import type { KubeObject } from "#api/meta.ts";
+import { type KubeObject, keyOf } from "#api/meta.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
-import { hasUnreportedActions, isStillNeeded, workflowRunTtl } from "#controllers/ttl/workflow-runs.ts";
+import { hasUnreportedActions, isStillNeeded, workflowOf, workflowRunTtl } from "#controllers/ttl/workflow-runs.ts";
+import { runsBeyondDefaultLimits } from "#controllers/workflow-schedule/decide.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import type { Informer } from "#kube/informer.ts";
 import { after, type Outcome, retry } from "#kube/outcome.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
-import { expiredWork, type FinishedWork, type RetentionSettings } from "./plan.ts";
+import { recordedEntries } from "#workflows/scheduled-run.ts";
+import { expiredWork, type FinishedWork, overridesHistoryLimits, type RetentionSettings } from "./plan.ts";
 
 /** A reconcile scans the caches, so it runs on a timer instead of after each change. */
 const intervalMs = 60_000;
 
 const maxDeletionsPerReconcile = 500;
 
-interface Candidate extends FinishedWork {
+interface Candidate<T = KubeObject> extends FinishedWork {
+  readonly object: T;
   mustWait(): boolean;
   remove(): Promise<void>;
 }
@@ -37,12 +40,7 @@ export function createRetention(deps: ControllerDeps, informers: Informers, sett
     const finished = [
       ...candidates(runs, informers.runs, (run) => isTerminal(run.status?.phase)),
       ...candidates(batches, informers.batches, isBatchDone),
-      ...candidates(
-        workflowRuns,
-        informers.workflowRuns,
-        (run) => hasEnded(run.status?.phase) && workflowRunTtl(informers, run) === undefined,
-        (run) => clock.now() < keepUntil(run) || hasUnreportedActions(run) || isStillNeeded(deps, informers, run),
-      ),
+      ...workflowRunCandidates(),
     ];
     const errors: unknown[] = [];
     let deleted = 0;
@@ -59,17 +57,41 @@ export function createRetention(deps: ControllerDeps, informers: Informers, sett
     return errors.length > 0 ? retry(errors[0], intervalMs) : after(intervalMs, "the next scan");
   }
 
+  function* workflowRunCandidates(): Generator<Candidate> {
+    const spare = new Set(overridesHistoryLimits(settings) ? spareRuns() : []);
+    const finished = candidates(
+      workflowRuns,
+      informers.workflowRuns,
+      (run) => hasEnded(run.status?.phase) && workflowRunTtl(informers, run) === undefined,
+      (run) => clock.now() < keepUntil(run) || hasUnreportedActions(run) || isStillNeeded(deps, informers, run),
+    );
+    for (const candidate of finished) {
+      const run = candidate.object;
+      const workflow = workflowOf(informers, run);
+      const series = workflow && `${workflow.metadata.name}/${run.status?.phase}`;
+      yield { ...candidate, series, isSpare: spare.has(run) };
+    }
+  }
+
+  function* spareRuns(): Generator<WorkflowRun> {
+    for (const workflow of informers.workflows.values()) {
+      const all = informers.workflowRuns.byIndex("workflow", keyOf(workflow));
+      for (const entry of recordedEntries(workflow) ?? []) yield* runsBeyondDefaultLimits(entry, all);
+    }
+  }
+
   function* candidates<T extends Run | WorkflowRun | Batch>(
     resource: ResourceType<T>,
     informer: Informer<T>,
     isEligible: (object: T) => boolean,
     mustWait: (object: T) => boolean = () => false,
-  ): Generator<Candidate> {
+  ): Generator<Candidate<T>> {
     for (const object of informer.values()) {
       const { namespace = "", uid, resourceVersion, creationTimestamp, deletionTimestamp } = object.metadata;
       if (controllerOf(object).length > 0 || object.spec.ttlSecondsAfterFinished !== undefined) continue;
       if (deletionTimestamp !== undefined || !isEligible(object)) continue;
       yield {
+        object,
         namespace,
         // The completion time of a Run comes from a node's clock, which can be behind.
         finishedAt: Math.max(parseTime(object.status?.completionTime) ?? 0, parseTime(creationTimestamp) ?? 0),

@@ -7,7 +7,7 @@ import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { isNeededBySchedule } from "#controllers/workflow-schedule/decide.ts";
 import { runTtl } from "#workflows/run-ttl.ts";
 
-const workflowOf = ({ workflows }: Informers, { metadata, spec }: WorkflowRun): Workflow | undefined =>
+export const workflowOf = ({ workflows }: Informers, { metadata, spec }: WorkflowRun): Workflow | undefined =>
   spec.workflowRef && workflows.get(`${metadata.namespace}/${spec.workflowRef.name}`);
 
 /** Returns a run's TTL in seconds. The TTL of a Workflow does not apply to a called run. */

@@ -2,6 +2,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
+import { createClient } from "#kube/client.ts";
+import type { ApiRequest } from "#kube/transport.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { parseTime } from "#util/time.ts";
 import { createWorkflowSchedule } from "./controller.ts";
@@ -66,4 +68,30 @@ test("a deleted run is not started again, because the Workflow records its time"
   for (const { metadata } of await all()) await plane.client.of(workflowRuns).delete(metadata);
   await plane.elapse(20_000);
   expect(await all()).toEqual([]);
+});
+
+test("Forbid checks for an active run without downloading the history", async () => {
+  const plane = new ControlPlane();
+  onTestFinished(() => plane.stop());
+  await plane.elapse(60_000 - (plane.clock.now() % 60_000));
+  const jobs = { a: { "runs-on": "bash", steps: [{ suspend: { duration: "5s" } }] } };
+  const on = { schedule: [{ cron: "* * * * *", concurrencyPolicy: "Forbid" }] };
+  await plane.create(workflows, { metadata: { name: "w", namespace: "default" }, spec: { on, jobs } });
+  const downloaded: unknown[] = [];
+  const { transport } = plane.client;
+  async function request<T>(sent: ApiRequest): Promise<T> {
+    const response = await transport.request<T>(sent);
+    if (sent.method === "GET" && sent.path.includes("/workflowruns"))
+      downloaded.push(Object(response).items ?? response);
+    return response;
+  }
+  const client = createClient({ ...transport, request });
+  await plane.start((deps, informers) => [
+    createWorkflowTemplate(deps, informers),
+    createWorkflowSchedule({ ...deps, client }, informers, { maxObjects: 100, runsPerWorkflow: 1 }),
+    createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 1 }),
+  ]);
+  for (let passed = 0; passed < 320; passed += 10) await plane.elapse(10_000);
+  expect((await plane.client.of(workflowRuns).list({})).items).toHaveLength(5);
+  expect(downloaded).toEqual([[], [], [], [], []]);
 });

@@ -9,6 +9,7 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { isIgnoredAfterRestore } from "#api/restored.ts";
 import { isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { overridesHistoryLimits, type RetentionSettings } from "#controllers/retention/plan.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { type Controller, createController } from "#kube/controller.ts";
@@ -20,7 +21,7 @@ import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { localTime, nextTime } from "#workflows/schedule.ts";
 import { type Entry, firstOpenTime } from "#workflows/scheduled-run.ts";
 import { cleanupWaitMs } from "./cleanup-wait.ts";
-import { buildRun, type Decision, decide } from "./decide.ts";
+import { affectsNextStart, buildRun, type Decision, decide } from "./decide.ts";
 import { observeSchedules } from "./observed.ts";
 import { progressStatus, scheduleStatus } from "./status.ts";
 
@@ -30,9 +31,17 @@ const longestWaitMs = 600_000;
 /** How often a postponed start or removal is checked again. The end of a run triggers a check at once. */
 const recheckMs = 15_000;
 
+/** A new history limit can expire thousands of runs at once, and their removal must not delay the next start. */
+const maxRemovalsPerReconcile = 200;
+
 /** Starts the runs of Workflows with `on.schedule`, and reports the next scheduled time. */
-export function createWorkflowSchedule(deps: ControllerDeps, informers: Informers): Controller {
+export function createWorkflowSchedule(
+  deps: ControllerDeps,
+  informers: Informers,
+  retention?: RetentionSettings,
+): Controller {
   const { client, clock, recorder } = deps;
+  const hasDefaultLimits = !overridesHistoryLimits(retention);
   const controller = createController({ name: "workflow-schedule", reconcile, ...deps });
   informers.workflows.onChange((_, next) => {
     if (next === undefined) return;
@@ -60,9 +69,10 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
     const errors: unknown[] = results.flatMap((result) => (result.status === "rejected" ? [result.reason] : []));
     const fields = { ...scheduleStatus(workflow.spec, now), ...progressStatus(workflow, entries, decisions) };
     await report(workflow, fields).catch((error: unknown) => errors.push(error));
-    await removeRuns(expired).catch((error: unknown) => errors.push(error));
+    await removeRuns(expired.slice(0, maxRemovalsPerReconcile)).catch((error: unknown) => errors.push(error));
+    const isWaiting = expired.length > maxRemovalsPerReconcile || decisions.some((decision) => decision?.isWaiting);
     const waitMs = Math.min(
-      decisions.some((decision) => decision?.isWaiting) ? recheckMs : longestWaitMs,
+      isWaiting ? recheckMs : longestWaitMs,
       ...entries.flatMap(({ spec }) => nextTime(spec, now) ?? []).map((time) => Math.max(0, time - clock.now())),
     );
     if (errors.length > 0) return retry(errors[0], waitMs);
@@ -82,15 +92,28 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
     return informers.workflowRuns.byIndex("workflow", keyOf(workflow));
   }
 
-  async function liveRuns({ metadata: { name, namespace = "" } }: Workflow): Promise<WorkflowRun[]> {
+  /** Reads the runs that decide about a start from the API server. It omits the history, which can have thousands of runs. */
+  async function liveRuns(entry: Entry): Promise<WorkflowRun[]> {
+    const { name, namespace = "" } = entry.workflow.metadata;
+    const summaries = createSummaryClient(client.transport).of(workflowRuns);
     const labelSelector = `${labels.workflow}=${labelValue(name)},${labels.schedule}`;
-    const { items } = await createSummaryClient(client.transport).of(workflowRuns).list({ namespace, labelSelector });
-    return items.filter((run) => run.spec.workflowRef?.name === name && !isIgnoredAfterRestore(run));
+    const known = cachedRuns(entry.workflow).filter((run) => affectsNextStart(entry, run));
+    const [unfinished, current] = await Promise.all([
+      summaries.list({ namespace, labelSelector, fieldSelector: "status.completionTime=" }),
+      Promise.all(known.map((run) => orNothing(summaries.get(run.metadata)))),
+    ]);
+    const all = [...current.filter((run) => run !== undefined), ...unfinished.items];
+    const byName = new Map(all.map((run) => [run.metadata.name, run]));
+    return [...byName.values()].filter((run) => run.spec.workflowRef?.name === name && !isIgnoredAfterRestore(run));
   }
 
   /** Like {@link decide}, but keeps the runs that the archive still needs. */
   function plan(entry: Entry, runs: readonly WorkflowRun[], now: number): Decision {
-    const decision = decide(entry, runs, now, () => cleanupWaitMs(informers, entry.workflow));
+    const decision = decide(entry, runs, {
+      now,
+      hasDefaultLimits,
+      cleanupWaitMs: () => cleanupWaitMs(informers, entry.workflow),
+    });
     const remove = decision.remove.filter((run) => !isHeld(deps, informers, run));
     return { ...decision, remove, isWaiting: decision.isWaiting || remove.length < decision.remove.length };
   }
@@ -99,8 +122,11 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
     const { workflow, spec } = entry;
     let decision = plan(entry, cachedRuns(workflow), now);
     // The cache can miss a run that was just created or retried.
-    if (startsOrStops(decision) && (spec.concurrencyPolicy ?? "Allow") !== "Allow")
-      decision = plan(entry, await liveRuns(workflow), now);
+    if (startsOrStops(decision) && (spec.concurrencyPolicy ?? "Allow") !== "Allow") {
+      const live = plan(entry, await liveRuns(entry), now);
+      // Only the cache has the history, whose removal may be waiting.
+      decision = { ...live, isWaiting: live.isWaiting || decision.isWaiting };
+    }
     for (const run of decision.stop) {
       const metadata = { uid: run.metadata.uid, annotations: replacedAnnotation(run, now) };
       await orNothing(client.of(workflowRuns).patch(run.metadata, { metadata }));

@@ -24,6 +24,19 @@ import {
 /** The API server can commit a create request this long after it was sent. That would recreate a run that was deleted. */
 const minLifetimeMs = 60_000;
 
+const historyLimits = [
+  { result: "Succeeded", key: "successfulJobsHistoryLimit", defaultLimit: 3 },
+  { result: "Failed", key: "failedJobsHistoryLimit", defaultLimit: 1 },
+] as const;
+
+export interface DecisionContext {
+  readonly now: number;
+  /** Returns how long a new run waits for a replaced run. */
+  cleanupWaitMs(): number;
+  /** False if the retention overrides the default history limits. */
+  readonly hasDefaultLimits: boolean;
+}
+
 export interface Decision {
   /** The scheduled time to start a run for. The run's name is derived from it, so the run cannot be created twice. */
   readonly start?: number;
@@ -35,15 +48,13 @@ export interface Decision {
   readonly isWaiting: boolean;
 }
 
-/**
- * @param runs all runs of the Workflow
- * @param cleanupWaitMs returns how long a new run waits for a replaced run
- */
-export function decide(entry: Entry, runs: readonly WorkflowRun[], now: number, cleanupWaitMs: () => number): Decision {
+/** @param runs all runs of the Workflow */
+export function decide(entry: Entry, runs: readonly WorkflowRun[], context: DecisionContext): Decision {
+  const { now, cleanupWaitMs, hasDefaultLimits } = context;
   const own = runs.filter((run) => belongsTo(entry.status, run));
   const time = pendingTime(entry, own, now);
   const name = time === undefined ? undefined : runName(entry, time);
-  const expired = expiredRuns(entry, own);
+  const expired = [...expiredRuns(entry, own), ...(hasDefaultLimits ? runsBeyondDefaultLimits(entry, own) : [])];
   const remove = expired.filter((run) => !isEvidence(entry, time, run) && now >= createdAt(run) + minLifetimeMs);
   const decision = { stop: [], remove, isWaiting: remove.length < expired.length };
   if (time === undefined) return decision;
@@ -84,6 +95,13 @@ export function isNeededBySchedule(workflow: Workflow | undefined, run: Workflow
   );
 }
 
+/** Whether a run can block, or prove the start of, the entry's next time. Other runs are only history, unless they are retried. */
+export function affectsNextStart(entry: Entry, run: WorkflowRun): boolean {
+  if (!belongsTo(entry.status, run)) return false;
+  const time = Math.max(parseTime(run.spec.scheduledTime) ?? createdAt(run), replacedAt(run) ?? 0);
+  return !hasEnded(run.status?.phase) || time > handledUntil(entry);
+}
+
 /** Until the status records a time, only the runs show that the time has started or has replaced another run. */
 const isEvidence = (entry: Entry, time: number | undefined, run: WorkflowRun): boolean =>
   time !== undefined && (run.metadata.name === runName(entry, time) || wasReplaced(run));
@@ -120,22 +138,39 @@ function blockingRuns(
   }
 }
 
-/** Replaced runs do not count toward a limit, so that they do not push a real failure out of the history. */
-function expiredRuns({ spec, workflow }: Entry, own: readonly WorkflowRun[]): WorkflowRun[] {
-  const newestFirst = own
-    .filter((run) => run.metadata.deletionTimestamp === undefined)
-    .sort((a, b) => createdAt(b) - createdAt(a) || b.metadata.name.localeCompare(a.metadata.name));
-  // A default limit must not override a TTL that the user has chosen.
-  const beyond = (phase: string, limit: number | undefined, defaultLimit: number) =>
-    newestFirst
-      .filter((run) => run.status?.phase === phase && !wasReplaced(run))
-      .slice(limit ?? defaultLimit)
-      .filter((run) => limit !== undefined || runTtl(run, workflow) === undefined);
-  return [
-    ...newestFirst.filter(wasReplaced),
-    ...beyond("Succeeded", spec.successfulJobsHistoryLimit, 3),
-    ...beyond("Failed", spec.failedJobsHistoryLimit, 1),
-  ];
+/** Returns the runs that were replaced, or exceed a limit that the entry sets. */
+function expiredRuns({ spec }: Entry, own: readonly WorkflowRun[]): WorkflowRun[] {
+  const replaced = own.filter((run) => run.metadata.deletionTimestamp === undefined && wasReplaced(run));
+  const excess = historyLimits.flatMap(({ result, key }) => {
+    const limit = spec[key];
+    return limit === undefined ? [] : historyOf(own, result).slice(limit);
+  });
+  return [...replaced, ...excess];
+}
+
+/**
+ * Returns the runs that exceed a limit that the entry omits. A default limit must not override a TTL that the user has chosen.
+ *
+ * @param runs all runs of the Workflow
+ */
+export function runsBeyondDefaultLimits(
+  { spec, status, workflow }: Entry,
+  runs: readonly WorkflowRun[],
+): WorkflowRun[] {
+  const own = runs.filter((run) => belongsTo(status, run));
+  return historyLimits
+    .filter(({ key }) => spec[key] === undefined)
+    .flatMap(({ result, defaultLimit }) => historyOf(own, result).slice(defaultLimit))
+    .filter((run) => runTtl(run, workflow) === undefined);
+}
+
+/** The newest run is first. Replaced runs do not count, so that they do not push a real failure out of the history. */
+function historyOf(own: readonly WorkflowRun[], phase: string): WorkflowRun[] {
+  return own
+    .filter((run) => run.status?.phase === phase && run.metadata.deletionTimestamp === undefined && !wasReplaced(run))
+    .map((run) => ({ run, time: createdAt(run) }))
+    .sort((a, b) => b.time - a.time || b.run.metadata.name.localeCompare(a.run.metadata.name))
+    .map(({ run }) => run);
 }
 
 /** A run that finished before it could be stopped is part of the history. */

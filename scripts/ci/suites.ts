@@ -86,6 +86,11 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "controllers/{retention,ttl,workflow-result,workflow-schedule}/**",
     "docs/tasks/nightly-job.md",
   ],
+  history: [
+    ...long("history"),
+    "scripts/install.sh",
+    "{cli/doctor/history,controllers/retention,controllers/workflow-schedule}/**",
+  ],
   lifecycle: long("lifecycle"),
   chaos: ["test/extended/cluster/chaos*", "test/cluster/chaos/**"],
   month: [...long("month"), "scripts/install.sh", "controllers/{retention,workflow-schedule}/**"],

@@ -213,6 +213,49 @@ describe("retention", () => {
     expect(await plane.names()).toEqual(["b", "c"]);
   });
 
+  test.each([
+    [{ maxAgeSeconds: 400 }, {}, 1],
+    [{ maxAgeSeconds: 400, runsPerWorkflow: 1 }, {}, 3],
+    [{ maxAgeSeconds: 400, runsPerWorkflow: 1 }, { failedJobsHistoryLimit: 1 }, 1],
+    [{ maxAgeSeconds: 400, runsPerWorkflow: 1 }, { successfulJobsHistoryLimit: 0 }, 3],
+  ])("with %j, a failing schedule with %j keeps %i runs until they are too old", async (settings, limits, kept) => {
+    const plane = await UnattendedPlane.open(settings);
+    await plane.define({ on: { schedule: [{ cron: "1-3 0 * * *", ...limits }] }, timeout: "1s" });
+    await plane.wait(300);
+    expect(await plane.names()).toHaveLength(kept);
+    await plane.wait(360);
+    expect(await plane.names()).toEqual([]);
+  });
+
+  test("a schedule that runs every minute stays within the object limit, and displaces no other work", async () => {
+    const plane = await UnattendedPlane.open({ maxObjects: 14, runsPerWorkflow: 2 });
+    await finishedRun(plane, "task");
+    await plane.define({ on: { schedule: [{ cron: "1-20 0 * * *", concurrencyPolicy: "Forbid" }] } });
+    await plane.wait(22 * 60);
+    const minutes = (await plane.runs()).map(({ spec }) => new Date(spec.scheduledTime ?? "").getUTCMinutes());
+    expect(minutes).toEqual([8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20]);
+    expect(await plane.find(runs, "task")).toBeDefined();
+  });
+
+  test("a busy Workflow leaves the latest success and failure of another Workflow, until that is deleted", async () => {
+    const plane = await UnattendedPlane.open({ maxObjects: 4, runsPerWorkflow: 1 });
+    await plane.define();
+    await plane.define({}, "release");
+    const workflowRef = { name: "release" };
+    await plane.submit("failure", { workflowRef, timeout: "1s" });
+    for (const name of ["january", "february"]) {
+      await plane.submit(name, { workflowRef });
+      await plane.wait(10);
+    }
+    const busy = ["w", "x", "y", "z"];
+    for (const name of busy) await plane.submit(name);
+    await plane.wait(700);
+    expect(await plane.names()).toEqual(["failure", "february", ...busy]);
+    await plane.client.of(workflows).delete(named("release"));
+    await plane.wait(70);
+    expect(await plane.names()).toEqual(busy);
+  });
+
   test("neither the retention nor a TTL deletes a run before its keep-until time", async () => {
     const plane = await UnattendedPlane.open({ maxAgeSeconds: 1 });
     await plane.define();

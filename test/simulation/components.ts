@@ -110,7 +110,7 @@ export class Components {
             sweepIntervalMs,
             hasNodes: this.#nodes !== undefined,
           },
-          retention: this.#nodes && { maxAgeSeconds: retentionSeconds },
+          retention: this.#nodes && { maxAgeSeconds: retentionSeconds, runsPerWorkflow: 1 },
           workflow: { workspaceTtlSeconds: this.#workspaceTtlSeconds },
           actions: { ttlSeconds: actionTtlSeconds },
           archive: { clusterRetentionSeconds },

@@ -43,7 +43,7 @@ export class UnattendedPlane extends ControlPlane {
       this.#informers = informers;
       return [
         createWorkflowTemplate(deps, informers),
-        createWorkflowSchedule({ ...deps, recorder: { event } }, informers),
+        createWorkflowSchedule({ ...deps, recorder: { event } }, informers, retention),
         createWorkflowResult(deps, informers),
         createWorkflowRunTtl(deps, informers),
         createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 1 }),

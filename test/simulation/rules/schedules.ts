@@ -17,9 +17,6 @@ const reactionMs = maxSkewMs + 1000;
 /** How long a run waits for the cleanup of the run that it replaces, according to the manual. */
 const cleanupMs = 5 * minute;
 
-const historyLimit = (schedule: Schedule, phase: string | undefined): number =>
-  phase === "Succeeded" ? (schedule.successfulJobsHistoryLimit ?? 3) : (schedule.failedJobsHistoryLimit ?? 1);
-
 const isStoppedBySchedule = ({ metadata }: WorkflowRun) => metadata.annotations?.[annotations.replaced] !== undefined;
 
 export class ScheduleRules implements Rule {
@@ -54,10 +51,18 @@ export class ScheduleRules implements Rule {
         .filter(({ deletedAt }) => deletedAt === undefined)
         .map(({ object }) => object.status?.phase);
       const excess = ["Succeeded", "Failed"]
-        .filter((phase) => kept.filter((each) => each === phase).length > copies * historyLimit(schedule, phase))
+        .filter((phase) => kept.filter((each) => each === phase).length > copies * this.#historyLimit(schedule, phase))
         .map((phase) => `${entry.key} keeps too many ${phase} runs`);
       return [...this.#overdue(entry), ...excess];
     });
+  }
+
+  /** The simulation's retention overrides the default limits. */
+  #historyLimit(schedule: Schedule, phase: string | undefined): number {
+    const limit = phase === "Succeeded" ? schedule.successfulJobsHistoryLimit : schedule.failedJobsHistoryLimit;
+    if (limit !== undefined) return limit;
+    if (this.#retentionSeconds !== Infinity) return Infinity;
+    return phase === "Succeeded" ? 3 : 1;
   }
 
   get #now(): number {
@@ -202,7 +207,7 @@ export class ScheduleRules implements Rule {
     )
       return undefined;
     const newer = entry.runs.filter((each) => each !== run && each.time >= run.time && each.phases.has(status?.phase));
-    const isExcess = entry.versions.some(({ schedule }) => newer.length >= historyLimit(schedule, status?.phase));
+    const isExcess = entry.versions.some(({ schedule }) => newer.length >= this.#historyLimit(schedule, status?.phase));
     return isExcess ? undefined : "an entry keeps as many runs as its history limits specify";
   }
 }

@@ -18,6 +18,9 @@
 {{- with (.Values.retention).maxObjects | int }}
 {{- $args = append $args (printf "--retention-max-objects=%d" .) }}
 {{- end }}
+{{- with (.Values.retention).runsPerWorkflow | int }}
+{{- $args = append $args (printf "--retention-runs-per-workflow=%d" .) }}
+{{- end }}
 {{- if (.Values.archive).secretName }}
 {{- if not .Values.runExtensionAPI.enabled }}
 {{- fail "archive.secretName requires runExtensionAPI.enabled=true, because clients and agents read the archive through that API" }}
