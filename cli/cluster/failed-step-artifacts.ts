@@ -26,6 +26,7 @@ export async function readFailedStepArtifacts(
   client: Client,
   run: WorkflowRun,
   used: UsedRuns,
+  maxSteps = Number.POSITIVE_INFINITY,
 ): Promise<FailedStepArtifact[]> {
   const { namespace = "" } = run.metadata;
   async function read({ runName, ...step }: FailedStep): Promise<FailedStepArtifact[]> {
@@ -37,7 +38,7 @@ export async function readFailedStepArtifacts(
       throw error;
     }
   }
-  const steps = failedStepsOfRun(run, used, []);
+  const steps = failedStepsOfRun(run, used, []).slice(0, maxSteps);
   const found: FailedStepArtifact[][] = [];
   while (steps.length > 0) found.push(...(await Promise.all(steps.splice(0, concurrentReads).map(read))));
   return found.flat();

@@ -1,50 +1,29 @@
 import { isFromArchive, lookupName } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { fromStart } from "#sdk/logs/logs.ts";
 import { printable } from "#sdk/text.ts";
 import { failuresOf, hasFailed } from "#sdk/workflows/failures.ts";
 import type { WholeRun } from "#sdk/workflows/watch-run.ts";
-import { errorMessage } from "#util/error-message.ts";
 import { listOf } from "#workflows/field-error.ts";
 import { batchOfFailure, readErrorLines } from "../batches/errors.ts";
-import { Tails } from "../progress/tails.ts";
 import { workflowFailureLines } from "../summary/failures.ts";
 import type { ClusterContext } from "./context.ts";
 import { readFailedStepArtifacts } from "./failed-step-artifacts.ts";
+import { readFailureLogs } from "./failure-logs.ts";
 import { longName } from "./find-artifacts.ts";
-import { readLog } from "./run-logs.ts";
 
-/** The maximum number of failed steps whose logs are read. The other failures show the message in their status. */
-const maxLogsRead = 20;
-
-/** How long to wait for the logs. Without a limit, an unavailable log service would block the command. */
-const timeoutMs = 10_000;
+/** The maximum number of failed steps whose logs and files are read. The other failures show the message in their status. */
+const maxStepsRead = 20;
 
 /** Explains each failure of a run. If a log cannot be read, this function warns and uses the message in the status. */
 export async function readFailureLines({ run, used }: WholeRun, cluster: ClusterContext): Promise<string[]> {
-  const { clock, err, interrupted } = cluster.env;
   const failures = failuresOf(run, used);
-  const tails = new Tails();
-  const timeout = new AbortController();
-  const cancel = clock.after(timeoutMs, () => timeout.abort(new Error("the request timed out")));
-  const signal = AbortSignal.any([interrupted, timeout.signal]);
-  const reading = failures.slice(0, maxLogsRead).map(async ({ log }) => {
-    if (log === undefined) return;
-    const options = { follow: true, cursor: fromStart, attempt: log.attempt };
-    for await (const items of await readLog(log.runName, options, cluster, signal))
-      for (const item of items) tails.take({ ...item, run: log.runName, seq: item.seq ?? 1 });
-  });
-  const ofItems = failures.slice(0, maxLogsRead).map((failure) => {
+  const first = failures.slice(0, maxStepsRead);
+  const ofItems = first.map((failure) => {
     const batch = batchOfFailure({ run, used }, failure);
     return batch === undefined ? [] : readErrorLines(batch, cluster);
   });
-  const rejected = (await Promise.allSettled(reading)).find((result) => result.status === "rejected");
-  cancel();
-  if (rejected !== undefined && !interrupted.aborted) {
-    const cause = printable(errorMessage(rejected.reason));
-    err.write(`Warning: some errors may be missing, because the log of a failed step could not be read: ${cause}\n`);
-  }
+  const tails = await readFailureLogs(first, cluster);
   const itemLines = await Promise.all(ofItems);
   return [
     ...failures.flatMap((failure, at) => [...workflowFailureLines(failure, tails), ...(itemLines[at] ?? [])]),
@@ -55,7 +34,7 @@ export async function readFailureLines({ run, used }: WholeRun, cluster: Cluster
 
 /** Offers the files of failed steps. An error here must not hide the failures themselves. */
 async function downloadAdvice({ run, used }: WholeRun, { client, env, namespace }: ClusterContext): Promise<string[]> {
-  const entries = await readFailedStepArtifacts(client, run, used).catch(() => []);
+  const entries = await readFailedStepArtifacts(client, run, used, maxStepsRead).catch(() => []);
   if (entries.length === 0) return [];
   const command = `${env.invokedAs} artifact download ${lookupName(run)} NAME -n ${namespace}`;
   const names = listOf(entries.map(longName), 5);

@@ -22,6 +22,11 @@ export class Tails {
     if (tail.lines.length > tailLines) tail.lines.shift();
   }
 
+  /** Forgets a Run whose log was read only in part, because its last lines would be from the middle of the log. */
+  forget(runUid: string): void {
+    this.#byRun.delete(runUid);
+  }
+
   of(runUid: string): readonly string[] {
     return this.#byRun.get(runUid)?.lines ?? [];
   }

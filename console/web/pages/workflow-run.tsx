@@ -170,7 +170,7 @@ function RunDetails({
       {isWholeRun && <Activity title="Activity" entries={activityOf(run, jobs)} />}
       {isWholeRun && <Outputs of={run.status?.outputs} />}
       {!isWholeRun && <Activity title="Moves" entries={movesOf(job.status).reverse()} />}
-      <FailedStepArtifacts namespace={namespace} steps={finishedSteps(isWholeRun ? jobs : [job])} />
+      <FailedStepArtifacts namespace={namespace} steps={finishedSteps(isWholeRun ? jobs : [job])} limit={limit} />
       <Artifacts
         resource="workflowruns"
         namespace={namespace}

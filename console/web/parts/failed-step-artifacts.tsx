@@ -7,12 +7,15 @@ import { Artifacts } from "./values.tsx";
 interface Props {
   readonly namespace: string;
   readonly steps: readonly FinishedStep[];
+  /** The maximum number of failed steps to look at. A job's page lists the files of its own steps. */
+  readonly limit: number;
 }
 
 /** Lists the files that failed steps stored. They are not artifacts of the job, so they are read from the steps' Runs. */
-export function FailedStepArtifacts({ namespace, steps }: Props) {
+export function FailedStepArtifacts({ namespace, steps, limit }: Props) {
   const failed = steps
     .filter(({ step }) => step.phase === "Failed")
+    .slice(0, limit)
     .map((one) => ({ ...one, path: pathTo("run-artifacts", namespace, one.log.runName) }));
   const fetched = useFetched<ArtifactRef[]>(failed.map(({ path }) => path));
   return (
