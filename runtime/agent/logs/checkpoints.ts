@@ -17,8 +17,10 @@ interface CheckpointDeps extends Pick<BasePorts, "clock" | "logger"> {
 interface RunningLog {
   readonly target: LogTarget;
   readonly ended: AbortController;
-  /** Set from the first output that no upload includes, until the next upload begins. */
+  /** Set from the first output that no upload includes, until the next upload is due. */
   cancelTimer?: Cancel | undefined;
+  /** An upload is due but has not begun, so it will include any new output. */
+  isDue?: boolean;
   /** The latest upload. It never rejects. */
   upload?: Promise<void>;
   isFailing?: boolean;
@@ -52,8 +54,10 @@ export class Checkpoints {
   }
 
   #schedule(log: RunningLog, ms: number): void {
-    if (log.ended.signal.aborted) return;
+    if (log.ended.signal.aborted || log.isDue) return;
     log.cancelTimer ??= this.#deps.clock.after(ms, () => {
+      log.cancelTimer = undefined;
+      log.isDue = true;
       this.#enqueue(log).catch(() => {}); // the attempt has ended in the meantime
     });
   }
@@ -62,7 +66,7 @@ export class Checkpoints {
     await log.upload;
     await this.#uploads.run(() => {
       log.ended.signal.throwIfAborted();
-      log.cancelTimer = undefined;
+      log.isDue = false;
       log.upload = this.#upload(log);
       return log.upload;
     }, log.ended.signal);
@@ -77,8 +81,12 @@ export class Checkpoints {
       log.isFailing = false;
     } catch (error) {
       if (!log.isFailing) logger.warn("could not store the log of a running attempt", { ...log.target, error });
+      // Only the first failure is retried early, because each upload compresses the whole log.
+      const isUrgent = isRetryable(error) && !log.isFailing;
       log.isFailing = true;
-      this.#schedule(log, isRetryable(error) ? retryMs : delayMs);
+      log.cancelTimer?.();
+      log.cancelTimer = undefined;
+      this.#schedule(log, isUrgent ? retryMs : delayMs);
     } finally {
       cancel();
     }

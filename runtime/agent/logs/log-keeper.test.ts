@@ -138,6 +138,27 @@ test("a running attempt's output is stored within 30 seconds despite a failure, 
   await expect.poll(storedText).toBe("one\ntwo\n");
 });
 
+test("a failed checkpoint is repeated in time even if the program prints during the upload", async () => {
+  const { clock, print, uploads } = uploading(async (upload) => {
+    if (upload > 1) return;
+    print("two\n");
+    throw new StoreUnavailableError("down");
+  });
+  print("one\n");
+  await clock.elapse(29_000);
+  await expect.poll(storedText).toBe("one\ntwo\n");
+  await clock.elapse(3_600_000);
+  expect(uploads()).toBe(2);
+});
+
+test("output that arrives after a log was stored does not replace that log", async () => {
+  const { clock, keeper, print } = uploading();
+  print("one\n");
+  await kept(keeper);
+  keeper.copy([{ ...record, seq: 2 }], [Buffer.from("late\n")]);
+  expect([await textOf(keeper), clock.pending]).toEqual(["one\n", 0]);
+});
+
 test("a slow checkpoint cannot overwrite the complete log", async () => {
   const slow = Promise.withResolvers<void>();
   const { clock, keeper, print, uploads } = uploading(async (upload) => (upload === 1 ? slow.promise : undefined));

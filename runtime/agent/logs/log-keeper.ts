@@ -54,6 +54,8 @@ export class LogKeeper {
     if (first === undefined) return;
     const { spool, store, logger, keepsEmpty } = this.#deps;
     const target = { runUid: first.run, attempt: first.attempt };
+    // A function that was killed can print after its log was stored. A copy of only those lines would replace that log.
+    if (first.seq > 1 && !spool.has(target)) return;
     const printedNothing = "last" in first && !spool.has(target);
     if (printedNothing && !keepsEmpty && !this.#required.has(first.run)) return;
     try {
