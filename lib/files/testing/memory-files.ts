@@ -226,12 +226,16 @@ export class MemoryFiles implements Files {
     if (node.kind === "Directory" && `${to}/`.startsWith(`${from}/`)) {
       throw fail("Failed", to, "a directory cannot be moved into itself");
     }
+    const outOf = this.#directory(source.parent);
+    // A directory that gets another parent must be writable too, because its entry ".." changes (rename(2)).
+    const changed = node.kind === "Directory" && outOf !== into ? [outOf, into, node] : [outOf, into];
+    if (changed.some(({ mode }) => (mode & 0o200) === 0)) throw fail("Denied", from, "permission denied");
     if (old !== undefined) {
       if ((old.kind === "Directory") !== (node.kind === "Directory")) throw fail("WrongKind", to, "is of another kind");
       if (old.children.size > 0) throw fail("NotEmpty", to, "the directory is not empty");
       this.#release(old);
     }
-    this.#directory(source.parent).children.delete(key(source.leaf));
+    outOf.children.delete(key(source.leaf));
     into.children.set(key(target.leaf), node);
     into.modifiedAt = this.#options.now();
   }

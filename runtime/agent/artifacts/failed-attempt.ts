@@ -1,22 +1,22 @@
 /** Decides what happens to the artifacts of an attempt that did not succeed. */
-import type { Run } from "#api/kinds/run.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
-import { isRetried, modeOf, retryOf, withExcused } from "#api/runs.ts";
+import { isRetried, modeOf, withExcused } from "#api/runs.ts";
 import { hasNoResults } from "#files/runs.ts";
 import type { AttemptOutcome } from "#machines/attempt/outcome.ts";
 import { keepUnstored, unstoredDirectory } from "#runtime/artifacts/unstored.ts";
 import { errorMessage } from "#util/error-message.ts";
-import type { Attempt } from "../attempts/attempt.ts";
+import { type Attempt, retryOfAttempt } from "../attempts/attempt.ts";
 import type { AgentDeps } from "../deps.ts";
 
 /** These failures exist to free the disk. */
 const diskReasons: readonly RunFailureReason[] = ["DiskPressure", "DiskLimitExceeded"];
 
 /** Only the last attempt of a task leaves results, because the next attempt would write them again. */
-export function leavesResults({ metadata, spec, status }: Run, outcome: AttemptOutcome): boolean {
+export function leavesResults(attempt: Pick<Attempt, "run" | "forbidsRetry">, outcome: AttemptOutcome): boolean {
+  const { spec, status } = attempt.run;
   if (modeOf(spec) !== "task" || status === undefined) return false;
   if (outcome.kind !== "Failed") return true;
-  const retry = withExcused(retryOf(spec, metadata), status, outcome.reason);
+  const retry = withExcused(retryOfAttempt(attempt), status, outcome.reason);
   return !isRetried(retry, status.attempt ?? 0, outcome.reason, outcome.exitCode);
 }
 
@@ -32,13 +32,13 @@ export async function withUnstoredArtifacts(
   if (outcome.kind !== "Failed" && outcome.kind !== "Cancelled") return outcome;
   if (outcome.kind === "Failed" && diskReasons.includes(outcome.reason)) return outcome;
   // A Run that is cancelled before its claim has no directories.
-  if (attempt.run.status?.phase !== "Running" || !leavesResults(attempt.run, outcome)) return outcome;
+  if (attempt.run.status?.phase !== "Running" || !leavesResults(attempt, outcome)) return outcome;
   if (hasNoResults(files, attempt.layout)) return outcome;
   const refs = outcome.kind === "Failed" ? (outcome.artifactRefs ?? []) : [];
   const stored = refs.map(({ name }) => name);
   const note = await keepUnstored(files, attempt.layout, stored).then(
     (isKept) => (isKept ? `; the files that were not stored are in ~/${unstoredDirectory} in the workspace` : ""),
-    (error: unknown) => `; could not keep the files that were not stored: ${errorMessage(error)}`,
+    (error: unknown) => `; could not move all unstored files to ~/${unstoredDirectory}: ${attempt.log.mask(errorMessage(error))}`,
   );
   return { ...outcome, message: outcome.message + note };
 }

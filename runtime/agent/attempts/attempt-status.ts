@@ -1,13 +1,12 @@
 /** The status writes of an attempt: the claim, and the result. */
 import type { Run } from "#api/kinds/run.ts";
-import { retryOf } from "#api/runs.ts";
 import { asError } from "#kube/outcome.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { type AttemptOutcome, failure, outcomeEvent, withoutOutputs } from "#machines/attempt/outcome.ts";
 import type { RunEvent } from "#machines/run/machine.ts";
 import { withUnstoredArtifacts } from "../artifacts/failed-attempt.ts";
 import { retryTransient } from "../retry.ts";
-import type { Attempt, AttemptContext } from "./attempt.ts";
+import { type Attempt, type AttemptContext, retryOfAttempt } from "./attempt.ts";
 import { type Written, writeTransition } from "./run-status-writer.ts";
 
 /** Writes a transition of the Run, and masks secret values in its message. */
@@ -72,9 +71,7 @@ async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: 
     attempt,
     (now) => {
       const { usage } = attempt;
-      const policy = retryOf(attempt.run.spec, attempt.run.metadata);
-      const retry = attempt.forbidsRetry ? { ...policy, maxAttempts: 1, atMostOnce: true as const } : policy;
-      const event = { ...outcomeEvent(outcome, retry, now), ...(usage && { usage }) };
+      const event = { ...outcomeEvent(outcome, retryOfAttempt(attempt), now), ...(usage && { usage }) };
       return event.type === "SUCCEED" && attempt.chunk ? { ...event, chunk: attempt.chunk } : event;
     },
     // After the claim, either this agent or the controller that reassigned the Run may have written the status.

@@ -2,6 +2,7 @@ import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { RunUsage } from "#api/kinds/limits.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
+import { type Retry, retryOf } from "#api/runs.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { Breach, ExecutionId, ExecutorHealth } from "#runtime/executor-client.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";
@@ -79,4 +80,10 @@ export class Attempt {
   get logFields() {
     return { run: keyOf(this.run), ...this.id };
   }
+}
+
+/** Returns the retry policy that applies if the attempt fails. */
+export function retryOfAttempt({ run, forbidsRetry }: Pick<Attempt, "run" | "forbidsRetry">): Retry {
+  const policy = retryOf(run.spec, run.metadata);
+  return forbidsRetry ? { ...policy, maxAttempts: 1, atMostOnce: true } : policy;
 }

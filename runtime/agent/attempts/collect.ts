@@ -24,7 +24,7 @@ export async function collect(deps: AgentDeps, attempt: Attempt): Promise<Attemp
 /** Like {@link collect}, for an attempt that did not succeed. A requested termination does not wait for an upload. */
 export async function salvage(deps: AgentDeps, attempt: Attempt, outcome: AttemptOutcome): Promise<AttemptEvent> {
   const event = await collect(deps, attempt);
-  const storesArtifacts = leavesResults(attempt.run, outcome) && attempt.run.spec.termination === undefined;
+  const storesArtifacts = leavesResults(attempt, outcome) && attempt.run.spec.termination === undefined;
   return event.type === "COLLECTED" && !storesArtifacts ? { ...event, artifacts: 0 } : event;
 }
 
