@@ -5,7 +5,7 @@
  */
 import { execFile } from "node:child_process";
 import { randomFillSync } from "node:crypto";
-import { appendFileSync, mkdirSync, readFileSync } from "node:fs";
+import { appendFileSync, globSync, mkdirSync, readFileSync } from "node:fs";
 import { promisify } from "node:util";
 import type { Command } from "commander";
 import { diskOf } from "#files/direct-disk.ts";
@@ -44,12 +44,13 @@ interface Cost {
 export const addOptions = (command: Command): Command =>
   command
     .option("--mebibytes <number>", "size of the artifact; the number of files scales with it", wholeNumber(1), 1024)
+    .option("--compressible", "use text instead of random bytes; the agent compresses a directory, and tar does not")
     .option("--repeats <number>", "number of samples", wholeNumber(1), 3);
 
 export async function measure(
   table: Table,
   cleanup: AsyncDisposableStack,
-  { mebibytes, repeats }: { mebibytes: number; repeats: number },
+  { mebibytes, repeats, compressible }: { mebibytes: number; repeats: number; compressible?: true },
 ): Promise<void> {
   const root = await tempDirectory(cleanup);
   const files = await openSystemFiles(root, await diskOf(root));
@@ -57,7 +58,7 @@ export async function measure(
   const memoryBefore = process.memoryUsage.rss();
   for (const count of [1, Math.round((30_000 * mebibytes) / 1024)]) {
     const source = `${files.root}/source-${count}`;
-    writeSource(source, count, mebibytes * mebibyte);
+    writeSource(source, count, mebibytes * mebibyte, compressible ? sourceText() : randomFillSync);
     for (const [driver, subject] of Object.entries(subjects)) {
       const name = `${mebibytes} MiB in ${count === 1 ? "one file" : `${count} files`}, ${driver}`;
       for (let round = 0; round < repeats; round++) {
@@ -96,13 +97,24 @@ async function s3Subject(cleanup: AsyncDisposableStack): Promise<Subject> {
   };
 }
 
-/** Writes random bytes to the artifact `data`, which is a file or a directory. */
-function writeSource(source: string, count: number, totalBytes: number): void {
+/** Returns a function that replaces each chunk with the next part of this repository's source code. */
+function sourceText(): (chunk: Buffer) => Buffer {
+  const paths = globSync(`${import.meta.dirname}/../../{api,controllers,runtime}/**/*.ts`);
+  const text = Buffer.concat(paths.map((path) => readFileSync(path)));
+  let offset = 0;
+  return (chunk) => {
+    offset = (offset + chunk.length) % (text.length - chunk.length);
+    return text.subarray(offset, offset + chunk.length);
+  };
+}
+
+/** Writes the artifact `data`, which is a file or a directory. */
+function writeSource(source: string, count: number, totalBytes: number, fill: (chunk: Buffer) => Buffer): void {
   const chunk = Buffer.alloc(count === 1 ? mebibyte : Math.ceil(totalBytes / count));
   for (let index = 0; index * chunk.length < totalBytes; index++) {
     const directory = count === 1 ? source : `${source}/data/package-${Math.floor(index / 50)}`;
     mkdirSync(directory, { recursive: true });
-    appendFileSync(`${directory}/${count === 1 ? "data" : `file-${index}`}`, randomFillSync(chunk));
+    appendFileSync(`${directory}/${count === 1 ? "data" : `file-${index}`}`, fill(chunk));
   }
 }
 

@@ -38,7 +38,8 @@ export async function withUnstoredArtifacts(
   const stored = refs.map(({ name }) => name);
   const note = await keepUnstored(files, attempt.layout, stored).then(
     (isKept) => (isKept ? `; the files that were not stored are in ~/${unstoredDirectory} in the workspace` : ""),
-    (error: unknown) => `; could not move all unstored files to ~/${unstoredDirectory}: ${attempt.log.mask(errorMessage(error))}`,
+    (error: unknown) =>
+      `; could not move all unstored files to ~/${unstoredDirectory}: ${attempt.log.mask(errorMessage(error))}`,
   );
   return { ...outcome, message: outcome.message + note };
 }
