@@ -43,6 +43,11 @@ type RunWorkflow = (run: RunState) => Task<JobResult>;
 
 export function* runAttempt(instance: Instance, attempt: number, runWorkflow: RunWorkflow): Task<JobResult> {
   const { run, job, contexts, isCancelled } = instance;
+  if (createsChild(instance)) {
+    // The job starts before its Batch or child run is created, and a cancellation can come in between.
+    yield anyOf(isCancelled, run.time.possibleLatency(1));
+    if (isCancelled()) return { phase: "Cancelled" };
+  }
   if (job.uses !== undefined) return yield* runCall(instance, job.uses, runWorkflow);
   const env = renderAll({ ...run.workflow.env, ...job.env }, contexts);
   if (job.batch) return yield* runBatch(instance, job.batch, env);
@@ -72,6 +77,9 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
     artifacts: workspace.artifacts,
   };
 }
+
+const createsChild = ({ run, job, key }: Instance): boolean =>
+  (job.uses !== undefined || job.batch !== undefined) && !run.continuedCalls.has(key) && !run.continuedBatches.has(key);
 
 function* runCall(
   { run, job, key, contexts, isCancelled }: Instance,
