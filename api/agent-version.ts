@@ -40,6 +40,8 @@ export const agentVersions = {
   expectedSaves: 8,
   /** Keeps a copy of each log in the Pod even if the Runtime stores no logs. */
   logCopies: 8,
+  /** Records the retention of artifacts. */
+  artifactRetention: 8,
   current: 8,
 } as const;
 
@@ -75,8 +77,8 @@ export function agentVersionOf(pod: AgentPod): number {
 
 /**
  * Returns the oldest version that executes the Run as specified. `mode.task.shared` does not count, because every step has it, and
- * a job that is in progress during an upgrade must finish on its Pod. For the same reason, the `cache` of a step does not count.
- * On an older Pod, the step warns that caching is off.
+ * a job that is in progress during an upgrade must finish on its Pod. For the same reason, the `cache` and the `retentionDays` of
+ * a step do not count. On an older Pod, the step warns that caching is off, and its artifacts are kept as long as the run.
  */
 export function requiredAgentVersion({
   spec: { source, mode, paused, isolation, resources, identity, retryPolicy },
@@ -84,6 +86,7 @@ export function requiredAgentVersion({
 }: Pick<Run, "spec" | "status">): number {
   const { task, session, function: handler } = mode ?? {};
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
+  if (task?.retentionDays !== undefined && task.shared === undefined) return agentVersions.artifactRetention;
   if (identity !== undefined) return agentVersions.identity;
   if (isAnySet(retryPolicy?.maxBackoff, retryPolicy?.retryableExitCodes)) return agentVersions.retrySelection;
   // Only the worker can recognize an application, so this relies on the usual names. An older agent would fail every call.

@@ -9,9 +9,22 @@ export const referenceReviewsPath = (namespace: string): string =>
 export const maxReviewedEntries = 1000;
 
 export interface ReferenceReview {
-  readonly spec: { readonly entries: readonly string[] };
-  /** Lists what may be deleted, so that an incomplete response deletes too little instead of too much. */
-  readonly status?: { readonly unreferenced: readonly string[] };
+  readonly spec: {
+    readonly entries: readonly string[];
+    /** Asks about the individual artifacts in the entries instead. */
+    readonly expiry?: {
+      /** The time (RFC 3339) at which an artifact must have expired. */
+      readonly cutoff: string;
+      /** The entries that have artifacts which the cluster no longer needs. */
+      readonly released: readonly string[];
+    };
+  };
+  readonly status?: {
+    /** Lists what may be deleted, so that an incomplete response deletes too little instead of too much. */
+    readonly unreferenced: readonly string[];
+    /** The response to `expiry`, as `ENTRY/NAME`. An artifact that is held must be kept, even if it is also released. */
+    readonly artifacts?: { readonly released: readonly string[]; readonly held: readonly string[] };
+  };
 }
 
 /**

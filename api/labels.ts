@@ -99,6 +99,8 @@ export const annotations = {
   replaced: "kruntimes.io/replaced",
   /** On a WorkflowRun, the time (RFC 3339) before which no TTL or retention deletes it. */
   keepUntil: "kruntimes.io/keep-until",
+  /** On a Run or a top-level WorkflowRun, the time (RFC 3339) up to which a user has deleted its artifacts. */
+  artifactsDeleted: "kruntimes.io/artifacts-deleted",
   /** On a Runtime Pod, the time at which it stopped accepting new work (RFC 3339). */
   draining: "kruntimes.io/draining",
   /** Set to `true` on a Runtime Pod that is draining only because its node is cordoned. */

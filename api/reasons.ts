@@ -246,6 +246,10 @@ const workflow = {
     "An artifact that a job needs does not exist.",
     "Write the artifact to KRUNTIME_ARTIFACTS_DIR in the job that produces it. The message lists the available artifacts.",
   ],
+  ArtifactExpired: [
+    "A Retry or a Skip needs an artifact that has expired, or that a user has deleted.",
+    "Run the command in the message, which also repeats the job that produces the artifact.",
+  ],
   ArtifactAmbiguous: [
     "Two matrix instances produced artifacts with the same name, or one step selects more artifacts than it can download.",
     "To download from every instance, use `jobs.JOB.instances.*.artifacts.NAME`. To reduce the number of artifacts, store several files as one directory.",

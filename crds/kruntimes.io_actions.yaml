@@ -248,6 +248,11 @@ spec:
                         description: Directory in which scripts run, relative to the job's directory. Can contain expressions.
                         type: string
                         maxLength: 1024
+                      retention-days:
+                        description: Number of days for which the script's artifacts are kept after the run has finished. Defaults to the `artifactRetention` of the Runtime's store.
+                        type: integer
+                        minimum: 1
+                        maximum: 3650
                       uses:
                         description: Name of the Action to run.
                         type: string

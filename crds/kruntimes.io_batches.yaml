@@ -409,6 +409,11 @@ spec:
                           description: Time at which the artifact was stored.
                           type: string
                           format: date-time
+                        retentionSeconds:
+                          description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                          type: integer
+                          format: int64
+                          minimum: 1
                     format:
                       description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
                       type: string
@@ -636,6 +641,11 @@ spec:
                             description: Time at which the artifact was stored.
                             type: string
                             format: date-time
+                          retentionSeconds:
+                            description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                            type: integer
+                            format: int64
+                            minimum: 1
                       path:
                         description: Destination path of the artifact, relative to the working directory.
                         type: string
@@ -1026,6 +1036,11 @@ spec:
                                   description: Time at which the artifact was stored.
                                   type: string
                                   format: date-time
+                                retentionSeconds:
+                                  description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                                  type: integer
+                                  format: int64
+                                  minimum: 1
                             format:
                               description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
                               type: string
@@ -1158,6 +1173,11 @@ spec:
                             description: Time at which the artifact was stored.
                             type: string
                             format: date-time
+                          retentionSeconds:
+                            description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                            type: integer
+                            format: int64
+                            minimum: 1
                 conditions:
                   description: Conditions that describe the current state of the object.
                   type: array

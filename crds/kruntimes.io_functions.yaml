@@ -340,6 +340,11 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 1024
+                                retentionDays:
+                                  description: Number of days after which the program's artifacts expire. Defaults to the `artifactRetention` of the Runtime's store.
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 3650
                                 workingDir:
                                   description: Directory in which the program starts, relative to the Run's directory.
                                   type: string
@@ -508,6 +513,11 @@ spec:
                                               description: Time at which the artifact was stored.
                                               type: string
                                               format: date-time
+                                            retentionSeconds:
+                                              description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                                              type: integer
+                                              format: int64
+                                              minimum: 1
                                         format:
                                           description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
                                           type: string
@@ -826,6 +836,11 @@ spec:
                                     description: Time at which the artifact was stored.
                                     type: string
                                     format: date-time
+                                  retentionSeconds:
+                                    description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                                    type: integer
+                                    format: int64
+                                    minimum: 1
                               path:
                                 description: Destination path of the artifact, relative to the working directory.
                                 type: string

@@ -301,6 +301,11 @@ spec:
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
+                        retentionDays:
+                          description: Number of days after which the program's artifacts expire. Defaults to the `artifactRetention` of the Runtime's store.
+                          type: integer
+                          minimum: 1
+                          maximum: 3650
                         workingDir:
                           description: Directory in which the program starts, relative to the Run's directory.
                           type: string
@@ -469,6 +474,11 @@ spec:
                                       description: Time at which the artifact was stored.
                                       type: string
                                       format: date-time
+                                    retentionSeconds:
+                                      description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                                      type: integer
+                                      format: int64
+                                      minimum: 1
                                 format:
                                   description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
                                   type: string
@@ -787,6 +797,11 @@ spec:
                             description: Time at which the artifact was stored.
                             type: string
                             format: date-time
+                          retentionSeconds:
+                            description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                            type: integer
+                            format: int64
+                            minimum: 1
                       path:
                         description: Destination path of the artifact, relative to the working directory.
                         type: string
@@ -1505,6 +1520,11 @@ spec:
                         description: Time at which the artifact was stored.
                         type: string
                         format: date-time
+                      retentionSeconds:
+                        description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                        type: integer
+                        format: int64
+                        minimum: 1
                 usage:
                   description: Resources that the last attempt used. It is set when the Run finishes, unless its Pod was lost.
                   type: object
@@ -1704,6 +1724,11 @@ spec:
                                   description: Time at which the artifact was stored.
                                   type: string
                                   format: date-time
+                                retentionSeconds:
+                                  description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                                  type: integer
+                                  format: int64
+                                  minimum: 1
                             format:
                               description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
                               type: string
@@ -1836,6 +1861,11 @@ spec:
                             description: Time at which the artifact was stored.
                             type: string
                             format: date-time
+                          retentionSeconds:
+                            description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                            type: integer
+                            format: int64
+                            minimum: 1
                 endpoint:
                   description: Internal endpoint at which kruntimes components reach a function or session. To connect as a user, use krt, an SDK or the API server.
                   type: object
@@ -1955,6 +1985,11 @@ spec:
                       description: Time at which the artifact was stored.
                       type: string
                       format: date-time
+                    retentionSeconds:
+                      description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                      type: integer
+                      format: int64
+                      minimum: 1
                 history:
                   description: Phase transitions, oldest first. The latest transitions are not listed if other fields, such as timestamps, already show them. Run `krt explain` to see the complete timeline.
                   type: array

@@ -430,6 +430,11 @@ spec:
                               description: Directory in which scripts run, relative to the job's directory. Can contain expressions.
                               type: string
                               maxLength: 1024
+                            retention-days:
+                              description: Number of days for which the script's artifacts are kept after the run has finished. Defaults to the `artifactRetention` of the Runtime's store.
+                              type: integer
+                              minimum: 1
+                              maximum: 3650
                             uses:
                               description: Name of the Action to run.
                               type: string
@@ -1074,6 +1079,26 @@ spec:
                       description: UID that the run had in its first attempt.
                       type: string
                       maxLength: 64
+                expiredArtifacts:
+                  description: Artifacts that had expired when a Retry or a Skip reopened the run. They stay expired.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - storedBefore
+                      - retentionSeconds
+                    properties:
+                      storedBefore:
+                        description: A time between two attempts. The entry covers the artifacts that were stored earlier.
+                        type: string
+                        format: date-time
+                      retentionSeconds:
+                        description: The entry covers the artifacts whose retention is at most this long.
+                        type: integer
+                        format: int64
+                        minimum: 1
                 snapshotRef:
                   description: Snapshot of the Workflows and Actions that the run uses.
                   type: object
@@ -1235,6 +1260,11 @@ spec:
                         description: Time at which the artifact was stored.
                         type: string
                         format: date-time
+                      retentionSeconds:
+                        description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                        type: integer
+                        format: int64
+                        minimum: 1
                 jobs:
                   description: Status of each job, by ID.
                   type: object
@@ -1643,6 +1673,11 @@ spec:
                               description: Time at which the artifact was stored.
                               type: string
                               format: date-time
+                            retentionSeconds:
+                              description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                              type: integer
+                              format: int64
+                              minimum: 1
                       steps:
                         description: "Status of each step of the job. Each item of the list can have these fields, which docs/reference/workflow-run.md describes: name, phase, attempt, collision, runName, exitCode, continued, outputs, reason, message, startTime, completionTime, stopTime, pauseTime, title, warnings, gate, jobStatus, steps."
                         type: array

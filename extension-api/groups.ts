@@ -80,5 +80,12 @@ export const groups = {
       verbs: kind === archivedWorkflowRuns.kind ? ["delete", "get", "list"] : ["get"],
     })),
     { name: "archivedworkflowruns/record", singularName: "", namespaced: true, kind: "ArchiveRecord", verbs: ["get"] },
+    {
+      name: "archivedworkflowruns/artifacts",
+      singularName: "",
+      namespaced: true,
+      kind: archivedWorkflowRuns.kind,
+      verbs: ["delete"],
+    },
   ]),
 };

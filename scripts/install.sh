@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 set -euo pipefail
 . "$(dirname "$0")/install/common.sh"
+. "$root/scripts/install/summary.sh"
 
 usage() {
   cat <<EOF
@@ -10,7 +11,8 @@ Installs the kruntimes platform, Runtimes for Bash, Python and Node.js, and an a
 workflow. If the releases exist, this command upgrades them and keeps their values.
 
 A first installation deletes finished runs after 30 days, or when their namespace has 20000 newer objects. To change these limits,
-set retention.maxAge and retention.maxObjects with --platform-values.
+set retention.maxAge and retention.maxObjects with --platform-values. Artifacts expire after 7 days, so that the store's 10 GiB
+are enough for 1 GiB a day. To change that, set artifacts.artifactRetention and artifacts.size with --runtimes-values.
 
 REGISTRY is the registry that you passed to push-images.sh, or "localhost" for the images of load-images.sh.
 
@@ -157,5 +159,7 @@ if [ -n "$retention" ]; then
 else
   step "Finished runs are kept until you delete them. To limit them, set retention.maxAge and retention.maxObjects with --platform-values."
 fi
+
+helm get manifest runtimes --namespace "$namespace" | describe_store | while read -r line; do step "$line"; done
 
 step "kruntimes is ready in namespace $namespace"

@@ -19,9 +19,9 @@ test("only inputs that would change the result get a warning", () => {
 });
 
 test("a step gets the same warning when it runs", async () => {
-  const inputs = { path: "none", "if-no-files-found": "ignore", "retention-days": "5" };
+  const inputs = { path: "none", "if-no-files-found": "ignore", typo: "5" };
   const { warnings } = await new TestJob().uses("actions/upload-artifact@v4", inputs);
-  expect(warnings).toEqual(['the built-in actions/upload-artifact ignores the input "retention-days"']);
+  expect(warnings).toEqual(['the built-in actions/upload-artifact ignores the input "typo"']);
 });
 
 test.each(builtInNames)("the catalog knows whether %s has a post step", async (name) => {

@@ -24,9 +24,8 @@ const catalog = {
     only: { lfs: "false", "allow-unsafe-pr-checkout": "true" },
   },
   "actions/upload-artifact": {
-    inputs: "name path if-no-files-found overwrite include-hidden-files archive",
+    inputs: "name path if-no-files-found overwrite include-hidden-files archive retention-days",
     irrelevant: "compression-level",
-    only: { "retention-days": "0" },
   },
   "actions/download-artifact": {
     inputs: "name artifact-ids path pattern merge-multiple repository run-id",

@@ -63,7 +63,7 @@ export type ChildRunResult =
  */
 export function childRun(input: ChildRunInput): ChildRunResult {
   const { runtime, step, values, env } = input;
-  const { run: text, shell, directory: written } = scriptOf(step);
+  const { run: text, shell, directory: written, retentionDays } = scriptOf(step);
   const language = shell ?? languageOf(text.text, input.language);
   if (language === undefined) {
     return { ok: false, reason: "RuntimeNotFound", message: `there is no Runtime "${runtime}"` };
@@ -93,7 +93,13 @@ export function childRun(input: ChildRunInput): ChildRunResult {
     source: {
       inline: withProgram(importsModules ? withWorkingDirectoryInPath(source) : source, shell, input.language),
     },
-    mode: { task: { shared, ...(directory?.value && { workingDir: directory.value }) } },
+    mode: {
+      task: {
+        shared,
+        ...(directory?.value && { workingDir: directory.value }),
+        ...(retentionDays && { retentionDays }),
+      },
+    },
     ...(inputs.length === 0 ? {} : { artifactInputs: [...inputs] }),
     ...(variables.length === 0 ? {} : { env: variables }),
   });

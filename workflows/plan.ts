@@ -51,6 +51,8 @@ export interface ScriptWork {
   readonly shell?: Shell;
   /** `working-directory`. */
   readonly directory?: Template;
+  /** `retention-days`. */
+  readonly retentionDays?: number;
 }
 
 /** A value that a Resume supplies. */

@@ -51,6 +51,14 @@ export const ArtifactRef = Type.Object(
     ),
     modifiedAt: Type.Optional(Time("Modification time of the file. It is restored when the artifact is downloaded.")),
     createdAt: Type.Optional(Time("Time at which the artifact was stored.")),
+    retentionSeconds: Type.Optional(
+      Type.Integer({
+        description:
+          "Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.",
+        minimum: 1,
+        format: "int64",
+      }),
+    ),
   },
   {
     description: "Reference to a stored artifact.",

@@ -1,4 +1,5 @@
 import { type Static, type TProperties, Type } from "@sinclair/typebox";
+import { maxRetentionDays } from "../artifact-retention.ts";
 import { maxInlineItemsBytes, maxItems, maxParallelism } from "../batch-limits.ts";
 import { maxIdentityLength } from "../identity.ts";
 import { retryReasons } from "../reasons.ts";
@@ -176,6 +177,14 @@ export const StepSpec = Type.Object(
     run: Type.Optional(Type.String({ description: "Script to run.", minLength: 1, maxLength: 262144 })),
     shell: Shell(),
     "working-directory": Directory(),
+    "retention-days": Type.Optional(
+      Type.Integer({
+        description:
+          "Number of days for which the script's artifacts are kept after the run has finished. Defaults to the `artifactRetention` of the Runtime's store.",
+        minimum: 1,
+        maximum: maxRetentionDays,
+      }),
+    ),
     // Validated by admission, which can suggest a replacement for a GitHub action.
     uses: Type.Optional(Type.String({ description: "Name of the Action to run.", minLength: 1, maxLength: 253 })),
     with: With(),

@@ -1,5 +1,7 @@
 /** The schemas for a Run's source and execution mode. */
+
 import { Type } from "@sinclair/typebox";
+import { maxRetentionDays } from "../artifact-retention.ts";
 import { AtomicList, Duration, ObjectName, Quantity, WorkingPath } from "../schema.ts";
 import { maxInlineArchiveBytes } from "../source.ts";
 import { UploadRef } from "../upload-api.ts";
@@ -117,6 +119,14 @@ export const Mode = Type.Object(
                   "Lets the program use the namespace's caches in the Runtime's artifact store. The controller sets this field for the steps of workflows. If the Runtime keeps caches, the program gets the variable `KRUNTIME_CACHE_DIR`.",
               },
             ),
+          ),
+          retentionDays: Type.Optional(
+            Type.Integer({
+              description:
+                "Number of days after which the program's artifacts expire. Defaults to the `artifactRetention` of the Runtime's store.",
+              minimum: 1,
+              maximum: maxRetentionDays,
+            }),
           ),
           workingDir: Type.Optional(
             Type.String({

@@ -120,6 +120,14 @@ const ArtifactStore = Type.Object(
         { description: "Stores artifacts in an S3 bucket." },
       ),
     ),
+    artifactRetention: Type.Optional(
+      Type.String({
+        description:
+          "How long new artifacts are kept after their run has finished, in hours, minutes or seconds, such as `168h`. Steps can override it with `retention-days`. By default, artifacts are kept as long as their run, and the `retention-days` input of `actions/upload-artifact` is ignored.",
+        pattern: "^[1-9][0-9]{0,4}[hms]$",
+        maxLength: 6,
+      }),
+    ),
     maxArtifactBytes: Type.Optional(
       Type.Integer({
         description:

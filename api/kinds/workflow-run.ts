@@ -1,4 +1,5 @@
 import { CloneType, type Static, Type } from "@sinclair/typebox";
+import { maxExpiryRecords } from "../artifact-retention.ts";
 import { maxIdentityLength } from "../identity.ts";
 import type { Resource } from "../meta.ts";
 import {
@@ -572,6 +573,22 @@ export const WorkflowRunStatus = Type.Object(
           originalUid: Type.String({ description: "UID that the run had in its first attempt.", maxLength: 64 }),
         },
         { description: "The archived run from which a Retry action recreated this WorkflowRun." },
+      ),
+    ),
+    expiredArtifacts: Type.Optional(
+      AtomicList(
+        Type.Object({
+          storedBefore: Time("A time between two attempts. The entry covers the artifacts that were stored earlier."),
+          retentionSeconds: Type.Integer({
+            description: "The entry covers the artifacts whose retention is at most this long.",
+            minimum: 1,
+            format: "int64",
+          }),
+        }),
+        {
+          description: "Artifacts that had expired when a Retry or a Skip reopened the run. They stay expired.",
+          maxItems: maxExpiryRecords,
+        },
       ),
     ),
     snapshotRef: Type.Optional(

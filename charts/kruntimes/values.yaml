@@ -43,7 +43,7 @@ archive:
   # How long an archived run stays in the cluster after it finishes, for example `24h`. If empty, the run stays as long as it
   # would without the archive.
   clusterRetention: ""
-  # How long a run stays in the archive after it finishes, for example `2160h`. If empty, the run and its artifacts are kept forever.
+  # How long a run stays in the archive after it finishes, for example `2160h`. If empty, the run is kept forever.
   retention: ""
 
 # OpenTelemetry tracing.

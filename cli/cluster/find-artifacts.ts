@@ -1,3 +1,5 @@
+import type { Run } from "#api/kinds/run.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
@@ -13,28 +15,35 @@ import { bareName } from "./object-name.ts";
 
 type ListedArtifact = ArtifactEntry & { readonly failedStep?: string };
 
+type Holder =
+  | { readonly kind: "Run"; readonly object: Run }
+  | { readonly kind: "WorkflowRun"; readonly object: WorkflowRun };
+
 /**
- * Returns the artifacts of the Run with this name or, if there is no such Run, of the WorkflowRun and its failed steps.
+ * Returns the Run with this name or, if there is no such Run or the name has the prefix `workflowrun/`, the WorkflowRun.
  *
  * @throws StatusError 404 about the Run when there is neither
  */
-export async function artifactsOf(text: string, { client, namespace }: ClusterContext): Promise<ListedArtifact[]> {
-  const name = bareName(workflowRuns, bareName(runs, text));
-  const ref = { name, namespace };
+export async function findHolder(text: string, { client, namespace }: ClusterContext): Promise<Holder> {
+  const ref = { name: bareName(workflowRuns, bareName(runs, text)), namespace };
+  const workflowRun = async () => ({ kind: "WorkflowRun", object: await client.of(workflowRuns).get(ref) }) as const;
+  if (bareName(workflowRuns, text) !== text) return workflowRun();
   try {
-    return artifactsOfRun(await client.of(runs).get(ref));
+    return { kind: "Run", object: await client.of(runs).get(ref) };
   } catch (missing) {
-    if (!isNotFound(missing)) throw missing;
-    try {
-      const run = await client.of(workflowRuns).get(ref);
-      const used = await readUsedRuns(run, { client, namespace }).catch((error: unknown) =>
-        isForbidden(error) ? noneUsed : Promise.reject(error),
-      );
-      return [...artifactsOfWorkflowRun(run), ...(await readFailedStepArtifacts(client, run, used))];
-    } catch (error) {
-      throw isNotFound(error) ? missing : error;
-    }
+    if (!isNotFound(missing) || bareName(runs, text) !== text) throw missing;
+    return workflowRun().catch((error: unknown) => Promise.reject(isNotFound(error) ? missing : error));
   }
+}
+
+/** Returns the artifacts of a Run, or of a WorkflowRun and its failed steps. */
+export async function artifactsOf(holder: Holder, { client, namespace }: ClusterContext): Promise<ListedArtifact[]> {
+  if (holder.kind === "Run") return artifactsOfRun(holder.object);
+  const run = holder.object;
+  const used = await readUsedRuns(run, { client, namespace }).catch((error: unknown) =>
+    isForbidden(error) ? noneUsed : Promise.reject(error),
+  );
+  return [...artifactsOfWorkflowRun(run), ...(await readFailedStepArtifacts(client, run, used))];
 }
 
 /** The name of an artifact on the command line. It includes the job, and the step if that step failed. */

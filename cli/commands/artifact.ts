@@ -1,8 +1,11 @@
+import { artifactState, describeLifetime, describeLoss } from "#api/artifact-expiry.ts";
+import { readArtifactLifetime } from "#kube/artifact-owner.ts";
 import { createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { isLocalName } from "#sdk/artifacts/local-names.ts";
 import { size } from "#sdk/text.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
-import { artifactsOf, longName, pickArtifact } from "../cluster/find-artifacts.ts";
+import { deleteArtifacts } from "../cluster/delete-artifacts.ts";
+import { artifactsOf, findHolder, longName, pickArtifact } from "../cluster/find-artifacts.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -21,7 +24,9 @@ interface DownloadFlags extends ClusterFlags {
 
 /** `krt artifact` */
 export const addArtifact: AddCommand = (parent, env, end) => {
-  const artifact = parent.command("artifact").description("list and download the artifacts of Runs and WorkflowRuns");
+  const artifact = parent
+    .command("artifact")
+    .description("list, download and delete the artifacts of Runs and WorkflowRuns");
   artifact.showHelpAfterError(`     See ${env.invokedAs} artifact --help.`);
   const list = artifact
     .command("list")
@@ -51,20 +56,49 @@ export const addArtifact: AddCommand = (parent, env, end) => {
   withExamples(withClusterOptions(download), env, "artifact download", [
     ["Download an artifact to a specific file", "artifact download ci-x7k2p build/dist.tgz --to /tmp/dist.tgz"],
   ]);
+
+  const remove = artifact
+    .command("delete")
+    .description(
+      "Deletes all artifacts of finished Runs or WorkflowRuns, and keeps the runs and their logs. The results of Batches stay with their Batch. The next sweep of the store frees the space, except for the artifacts that another run uses.",
+    )
+    .argument("<NAME...>", "names of Runs or WorkflowRuns")
+    .action(async (names: string[], flags: ClusterFlags) => {
+      end(await inCluster(flags, env, (cluster) => deleteAll(names, cluster)));
+    });
+  withExamples(withClusterOptions(remove), env, "artifact delete", [
+    ["Delete the artifacts of a WorkflowRun", "artifact delete ci-x7k2p"],
+  ]);
 };
+
+async function deleteAll(names: readonly string[], cluster: ClusterContext): Promise<ExitCode> {
+  for (const name of names) {
+    await deleteArtifacts(name, cluster);
+    cluster.env.out.write(`artifacts of ${name} deleted\n`);
+  }
+  return exitCodes.succeeded;
+}
 
 async function listArtifacts(name: string, format: string | undefined, cluster: ClusterContext): Promise<ExitCode> {
   const { out, err } = cluster.env;
   if (format !== undefined && format !== "json" && format !== "name") {
     throw new CliError(`unsupported output format "${format}" for artifacts`, { advice: "Use -o json or -o name." });
   }
-  const entries = await artifactsOf(name, cluster);
+  const holder = await findHolder(name, cluster);
+  const entries = await artifactsOf(holder, cluster);
+  const lifetime = await readArtifactLifetime(cluster.client, holder.object);
+  const now = cluster.env.clock.now();
   if (format === "json")
     writeAs(
       format,
       out,
       `${JSON.stringify(
-        entries.map(({ job, failedStep, ref }) => ({ job, failedStep, ...ref })),
+        entries.map(({ job, failedStep, ref }) => ({
+          job,
+          failedStep,
+          ...ref,
+          state: artifactState(ref, lifetime, now),
+        })),
         undefined,
         2,
       )}\n`,
@@ -72,9 +106,14 @@ async function listArtifacts(name: string, format: string | undefined, cluster: 
   else if (format === "name") writeAs(format, out, entries.map((entry) => `${longName(entry)}\n`).join(""));
   else if (entries.length === 0) err.write(`${name} has no artifacts\n`);
   else {
-    const rows = entries.map((entry) => [longName(entry), entry.ref.type, size(entry.ref.sizeBytes), entry.ref.digest]);
+    const notes = entries.map(({ ref }) => describeLifetime(ref, lifetime, now));
+    const hasNotes = notes.some((note) => note !== "");
+    const rows = entries.map((entry, index) => {
+      const { type, sizeBytes, digest } = entry.ref;
+      return [longName(entry), type, size(sizeBytes), digest, ...(hasNotes ? [notes[index] || "kept"] : [])];
+    });
     out.write(
-      tableLines(["NAME", "TYPE", "SIZE", "DIGEST"], rows)
+      tableLines(["NAME", "TYPE", "SIZE", "DIGEST", ...(hasNotes ? ["STATUS"] : [])], rows)
         .map((line) => `${line}\n`)
         .join(""),
     );
@@ -89,7 +128,15 @@ async function downloadArtifact(
   cluster: ClusterContext,
 ): Promise<ExitCode> {
   const { env, client } = cluster;
-  const entry = pickArtifact(await artifactsOf(name, cluster), artifact, name);
+  const holder = await findHolder(name, cluster);
+  const entry = pickArtifact(await artifactsOf(holder, cluster), artifact, name);
+  const state = artifactState(entry.ref, await readArtifactLifetime(client, holder.object), env.clock.now());
+  if (state !== "Available") {
+    throw new CliError(`artifact "${artifact}" of ${name} ${describeLoss(state)}`, {
+      exitCode: exitCodes.failed,
+      advice: "Run its job again to produce a new one.",
+    });
+  }
   const path =
     flags.to ?? `${entry.name}${entry.ref.type === "Directory" && !/\.t(ar\.)?gz$/.test(entry.name) ? ".tar.gz" : ""}`;
   if (flags.to === undefined && !isLocalName(path)) {

@@ -79,6 +79,7 @@ export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
   "workflow retry": [workflowRun],
   "workflow skip": [workflowRun],
   "persistentworkspace restore": [kinds.persistentworkspaces, "free"],
+  "artifact delete": ["runOrWorkflowRun"],
   "artifact list": ["runOrWorkflowRun"],
   "artifact download": ["runOrWorkflowRun", "free"],
   explain: ["reason", "runOrWorkflowRun"],

@@ -2,6 +2,7 @@
 
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
+import { readArtifactLifetime } from "#kube/artifact-owner.ts";
 import { runOrFunctionHandle } from "#sdk/functions/run-handle.ts";
 import { isFunctionName } from "#sdk/logs/function-log.ts";
 import type { RunLogOptions } from "#sdk/logs/logs.ts";
@@ -14,7 +15,10 @@ import { showFunctionLogs } from "../functions/logs.ts";
 import { describeRun } from "../output/describe-run.ts";
 import type { VerbFlags } from "./types.ts";
 
-export const describe = async (run: Run, { clock }: ClusterContext): Promise<string[]> => describeRun(run, clock.now());
+export async function describe(run: Run, { client, clock }: ClusterContext): Promise<string[]> {
+  const lifetime = run.status?.artifactRefs && (await readArtifactLifetime(client, run));
+  return describeRun(run, clock.now(), lifetime);
+}
 
 export const wait = (name: string, signal: AbortSignal, cluster: ClusterContext): Promise<Run> =>
   runOrFunctionHandle(name, cluster).wait({ signal });

@@ -47,7 +47,6 @@ const messages: Record<string, readonly RegExp[]> = {
   "reusable-call.yml": [/deploy-to.yml.*warning: .*environment: the approvals/],
   "docker-publish.yml": [/:8:9: warning: .*docker:\/\/hadolint\/hadolint:latest is a container action/],
   "php-composer.yml": [/warning: .*ignores the input "tools"/, /warning: .*ignores the input "coverage"/],
-  "node-matrix.yml": [/warning: .*ignores the input "retention-days"/],
   "gate-job.yml": [/warning: .*the job is left out: .* windows-latest/],
   "go-vet-test.yml": [/warning: .*the job is left out: .* macos-latest/],
 };

@@ -1,3 +1,4 @@
+import { type ArtifactLifetime, describeLifetime, ownLifetimeOf } from "#api/artifact-expiry.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { printable, size } from "#sdk/text.ts";
 import { formatDuration } from "#util/duration.ts";
@@ -5,7 +6,7 @@ import { fields, identityFields, section, statusFields } from "./describe.ts";
 import { tableLines } from "./table.ts";
 
 /** Formats the output of `krt describe` for a Run. */
-export function describeRun(run: Run, now: number): string[] {
+export function describeRun(run: Run, now: number, lifetime: ArtifactLifetime = ownLifetimeOf(run)): string[] {
   const { spec, status } = run;
   const policy = spec.retryPolicy;
   return [
@@ -42,7 +43,9 @@ export function describeRun(run: Run, now: number): string[] {
     ),
     ...section(
       "Artifacts",
-      (status?.artifactRefs ?? []).map((ref) => `${printable(ref.name)}  ${size(ref.sizeBytes)}  ${ref.digest}`),
+      (status?.artifactRefs ?? []).map((ref) =>
+        `${printable(ref.name)}  ${size(ref.sizeBytes)}  ${ref.digest}  ${describeLifetime(ref, lifetime, now)}`.trimEnd(),
+      ),
     ),
     ...section("Earlier attempts", attemptLines(status?.attempts ?? [])),
   ];

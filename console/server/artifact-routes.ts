@@ -2,7 +2,10 @@ import { PassThrough } from "node:stream";
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { Time } from "#api/schema.ts";
+import { readArtifactLifetime } from "#kube/artifact-owner.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Cancel, Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
@@ -24,6 +27,12 @@ interface ArtifactPath {
   readonly "*": string;
 }
 
+const Lifetime = Type.Object({
+  completionTime: Type.Optional(Time("End of the run. Absent while it is unfinished.")),
+  deletedUpTo: Type.Optional(Type.String({ description: "Time up to which a user has deleted the artifacts." })),
+  expiredArtifacts: WorkflowRunStatus.properties.expiredArtifacts,
+});
+
 /** Streams artifacts from the Pod to the browser, using the caller's permissions. */
 export function addArtifactRoutes(
   app: FastifyInstance,
@@ -44,6 +53,25 @@ export function addArtifactRoutes(
       const { namespace, name } = request.params;
       const run = await orNothing(client.of(runs).get({ namespace, name }));
       return run?.status?.artifactRefs ?? [];
+    },
+  );
+
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/artifact-lifetime/:resource/:namespace/:name",
+      operationId: "getArtifactLifetime",
+      summary: "Returns the facts that decide when the artifacts of a Run or a WorkflowRun expire",
+      responses: { 200: { description: "The facts of the top-level run.", schema: Lifetime } },
+    },
+    async (request) => {
+      const { client } = await callerOf(request);
+      const { resource, namespace, name } = request.params;
+      if (resource !== runs.plural && resource !== workflowRuns.plural) throw notFound(`${resource} have no artifacts`);
+      const where = { namespace, name };
+      const holder = await (resource === runs.plural ? client.of(runs).get(where) : client.of(workflowRuns).get(where));
+      return readArtifactLifetime(client, holder);
     },
   );
 

@@ -135,6 +135,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
   const { cluster } = settings;
   const store = storeAccess(runtime.spec.artifactStore);
   const maxArtifactBytes = runtime.spec.artifactStore?.maxArtifactBytes;
+  const retention = runtime.spec.artifactStore?.artifactRetention;
   const cacheBudget = runtime.spec.artifactStore?.cacheBudgetBytes;
   const installation = cluster?.installation;
   const listed = references(runtime.spec);
@@ -160,6 +161,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
             ...(settings.hasArchive ? ["--archive=true"] : []),
             `--artifact-port=${podPorts.artifacts}`,
             ...(maxArtifactBytes === undefined ? [] : [`--max-artifact-bytes=${maxArtifactBytes}`]),
+            ...(retention === undefined ? [] : [`--artifact-retention=${retention}`]),
             ...(cacheBudget === undefined ? [] : [`--cache-budget=${cacheBudget}`]),
             ...(settings.sweepIntervalMs === undefined ? [] : [`--sweep-interval=${settings.sweepIntervalMs}ms`]),
           ]),

@@ -24,7 +24,7 @@ import { reviewReferences } from "./references.ts";
 
 const apiVersion = `${archiveGroup}/${archiveVersion}`;
 const form = new RegExp(
-  `^${archiveRoot}/${archiveVersion}(?:/namespaces/([a-z0-9-]+))?/(\\w+)(?:/([^/]+)(/record)?)?$`,
+  `^${archiveRoot}/${archiveVersion}(?:/namespaces/([a-z0-9-]+))?/(\\w+)(?:/([^/]+)(/record|/artifacts)?)?$`,
 );
 
 /** @param reader undefined if the archive is turned off */
@@ -52,6 +52,8 @@ export async function handleArchiveRequest(
     /\bas=Table\b/.test(accept) && tableOf(objects, metadata, query.includeObject, clock.now());
   const isRead = method === "GET" && query.watch !== "true" && query.watch !== "1";
 
+  if (subresource === "/artifacts" && method !== "DELETE")
+    throw new StatusError(failure(405, "MethodNotAllowed", `${plural}/artifacts supports only the verb delete`));
   if (isRead && name !== undefined) {
     const { object, record } = await reader.find(resource, { namespace, name });
     if (subresource === undefined) return asTable([served(object)], {}) || served(object);
@@ -72,8 +74,9 @@ export async function handleArchiveRequest(
     const items = found.map(served);
     return asTable(items, metadata) || { apiVersion, kind: `${kind}List`, metadata, items };
   }
-  if (method === "DELETE" && isWorkflowRun && name !== undefined && subresource === undefined) {
-    const uid = await reader.delete({ namespace, name }, deleteOptionsOf(request));
+  if (method === "DELETE" && isWorkflowRun && name !== undefined && subresource !== "/record") {
+    const target = [{ namespace, name }, deleteOptionsOf(request)] as const;
+    const uid = await (subresource ? reader.deleteArtifacts(...target) : reader.delete(...target));
     const details = { name, uid, group: archiveGroup, kind: plural };
     return { apiVersion: "v1", kind: "Status", metadata: {}, status: "Success", details };
   }

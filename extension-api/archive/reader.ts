@@ -2,6 +2,7 @@ import type { Installation } from "#agent-link/port.ts";
 import { archivedResource, archiveGroup } from "#api/archive-api.ts";
 import { type ArchiveIdentity, archiveLease, identityRecordOf } from "#api/archive-identity.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { annotations } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { type Archive, type ArchiveRecord, InvalidQueryError, type MemberRef } from "#archive/port.ts";
@@ -10,6 +11,7 @@ import { leases, namespaces } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { KubeDeps, ObjectRef, ResourceType } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { badRequest } from "../logs/errors.ts";
 import type { ListQuery } from "./query.ts";
 
@@ -84,6 +86,29 @@ export class ArchiveReader {
 
   /** Deletes a top-level run, and returns its UID. */
   async delete(ref: ObjectRef, { dryRun, preconditions }: DeleteOptions): Promise<string> {
+    const { scope, run } = await this.#findToDelete(ref, preconditions);
+    if (!dryRun) await this.#checked(this.#archive.delete(scope, run.metadata.uid));
+    this.#recent = undefined;
+    return run.metadata.uid;
+  }
+
+  /** Marks the artifacts of a top-level run as deleted, and returns its UID. */
+  async deleteArtifacts(ref: ObjectRef, { dryRun, preconditions }: DeleteOptions): Promise<string> {
+    const { run } = await this.#findToDelete(ref, preconditions);
+    const { metadata, status } = run;
+    // The mark must be later than the end, so that the sweep waits for a Retry that has already read the record.
+    const mark = timestamp(Math.max(this.#deps.clock.now(), (parseTime(status?.completionTime) ?? 0) + 1));
+    const marked = { ...metadata.annotations, [annotations.artifactsDeleted]: mark };
+    const changed = { ...run, metadata: { ...metadata, annotations: marked } };
+    if (!dryRun) await this.#checked(this.#archive.relabel(changed, await this.#adoptedIdentity()));
+    this.#recent = undefined;
+    return metadata.uid;
+  }
+
+  async #findToDelete(
+    ref: ObjectRef,
+    preconditions: DeleteOptions["preconditions"],
+  ): Promise<{ readonly scope: string; readonly run: WorkflowRun }> {
     const { scope, record, object } = await this.find(workflowRuns, ref);
     const { name, uid } = record.workflowRun.metadata;
     if (object !== record.workflowRun) {
@@ -105,15 +130,20 @@ export class ArchiveReader {
           `several archived runs are named "${name}"; specify a UID instead of the name (newest first: ${uids})`,
         );
     }
-    if (!dryRun) await this.#checked(this.#archive.delete(scope, uid));
-    this.#recent = undefined;
-    return uid;
+    return { scope, run: object };
   }
 
   async referencedEntries(namespace: string, entries: readonly string[]): Promise<string[]> {
+    return this.#checked(this.#archive.referencedEntries(namespace, entries, await this.#adoptedIdentity()));
+  }
+
+  readonly visitExpiring: Archive["visitExpiring"] = async (namespace, selection, visit) =>
+    this.#checked(this.#archive.visitExpiring(namespace, selection, visit, await this.#adoptedIdentity()));
+
+  async #adoptedIdentity(): Promise<ArchiveIdentity> {
     const expected = await this.#identity();
     if (expected.uid === undefined) throw unavailable(": the controller has not adopted the database yet");
-    return this.#checked(this.#archive.referencedEntries(namespace, entries, expected));
+    return expected;
   }
 
   /** Returns the archive that the cluster has recorded. Fails if the controller has found another database. */

@@ -90,6 +90,16 @@ export interface Archive {
    * namespace's runs are kept until the runs expire.
    */
   referencedEntries(namespace: string, entries: readonly string[], expected?: ArchiveIdentity): Promise<string[]>;
+  /**
+   * Passes to `visit` every record that refers to one of the `released` entries, or to one of the `entries` whose artifacts a
+   * record lets expire. A record can be visited more than once.
+   */
+  visitExpiring(
+    namespace: string,
+    selection: { readonly entries: readonly string[]; readonly released: readonly string[] },
+    visit: (record: ArchiveRecord) => void,
+    expected?: ArchiveIdentity,
+  ): Promise<void>;
   /** Deletes up to `limit` records of runs that finished before a time, except for `keptUids`, and returns their number. */
   expire(
     finishedBefore: number,

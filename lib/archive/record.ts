@@ -1,7 +1,9 @@
 /** Derives values from archive records. */
+import { lifetimeOf } from "#api/artifact-expiry.ts";
 import { kindRecords } from "#api/kind-records.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { ownArtifacts } from "#stores/artifact-claims.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { ArchiveRecord } from "./port.ts";
 
@@ -59,3 +61,12 @@ export const entriesOf = (record: ArchiveRecord): string[] =>
     const { entry, artifacts = [] } = storedReferences === "none" ? {} : storedReferences(object);
     return [entry, ...artifacts.map((ref) => ref && runUidOf(ref))].filter((each) => each !== undefined);
   });
+
+/** Returns the store entries that have artifacts which expire, or which a user has deleted. */
+export function expiringEntriesOf(record: ArchiveRecord): string[] {
+  const { deletedUpTo } = lifetimeOf(record.workflowRun);
+  return membersOf(record)
+    .flatMap(({ kind, object }) => ownArtifacts(kind, object))
+    .filter(({ retentionSeconds }) => retentionSeconds !== undefined || deletedUpTo !== undefined)
+    .flatMap((ref) => runUidOf(ref) ?? []);
+}

@@ -10,7 +10,7 @@ import { listRuns, withTerm } from "./list.ts";
 import type { Archive, ArchiveRecord, DatabaseIdentity } from "./port.ts";
 import { descriptionOf, membersOf, mergeRecords, summaryOf } from "./record.ts";
 import { type Engine, migrate, type Tables } from "./schema.ts";
-import { entryTerm, memberTerm, termsOf } from "./terms.ts";
+import { entryTerm, expiringTerm, memberTerm, termsOf } from "./terms.ts";
 
 type Database = Kysely<Tables>;
 
@@ -20,6 +20,9 @@ export interface SqlOptions {
   /** The statements that begin each transaction. */
   readonly preamble?: string;
 }
+
+/** A compressed record can have megabytes. */
+const recordsPerRead = 16;
 
 type Work<T> = (db: Database) => Promise<T>;
 
@@ -60,6 +63,22 @@ export function sqlArchive(dialect: Dialect, engine: Engine, { locate, preamble 
       if (mismatch !== undefined) throw new Error(mismatch);
       return work(db);
     });
+
+  /** Returns the entries whose term any record has. */
+  async function withStoredTerm(
+    entries: readonly string[],
+    termOf: (entry: string) => Buffer,
+    expected: ArchiveIdentity | undefined,
+  ): Promise<string[]> {
+    const found = new Set<string>();
+    for (const terms of chunks(entries.map(termOf))) {
+      const rows = await useExpected(expected, (db) =>
+        db.selectFrom("kruntimes_terms").select("term").distinct().where("term", "in", terms).execute(),
+      );
+      for (const { term } of rows) found.add(term.join());
+    }
+    return entries.filter((entry) => found.has(termOf(entry).join()));
+  }
 
   const archive: Archive = {
     identity: () => use(identityOf),
@@ -124,15 +143,25 @@ export function sqlArchive(dialect: Dialect, engine: Engine, { locate, preamble 
         return deleteTerms(db, await expired.returning("id").execute());
       }),
 
-    async referencedEntries(namespace, entries, expected) {
-      const found = new Set<string>();
-      for (const terms of chunks(entries.map((entry) => entryTerm(namespace, entry)))) {
+    referencedEntries: (namespace, entries, expected) =>
+      withStoredTerm(entries, (entry) => entryTerm(namespace, entry), expected),
+
+    async visitExpiring(namespace, { entries, released }, visit, expected) {
+      const expiring = await withStoredTerm(entries, (entry) => expiringTerm(namespace, entry), expected);
+      for (const terms of chunks([...expiring, ...released].map((entry) => entryTerm(namespace, entry)))) {
         const rows = await useExpected(expected, (db) =>
-          db.selectFrom("kruntimes_terms").select("term").distinct().where("term", "in", terms).execute(),
+          db.selectFrom("kruntimes_terms").select("run_id").distinct().where("term", "in", terms).execute(),
         );
-        for (const { term } of rows) found.add(term.join());
+        for (const ids of chunks(
+          rows.map(({ run_id }) => run_id),
+          recordsPerRead,
+        )) {
+          const stored = await useExpected(expected, (db) =>
+            db.selectFrom("kruntimes_runs").select("record").where("id", "in", ids).execute(),
+          );
+          for (const { record } of stored) visit(decode(record));
+        }
       }
-      return entries.filter((entry) => found.has(entryTerm(namespace, entry).join()));
     },
 
     namespaceUids: (namespace) =>

@@ -9,7 +9,7 @@ import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { givenInputs } from "#workflows/run-inputs.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";
 import { type ArchiveQuery, type ArchiveRecord, InvalidQueryError, type MemberRef } from "./port.ts";
-import { entriesOf, membersOf } from "./record.ts";
+import { entriesOf, expiringEntriesOf, membersOf } from "./record.ts";
 
 const termOf = (scope: string, ...fact: string[]): Buffer =>
   hash("sha256", JSON.stringify([scope, ...fact]), "buffer").subarray(0, 15);
@@ -17,6 +17,9 @@ const termOf = (scope: string, ...fact: string[]): Buffer =>
 const allNamespaces = "*";
 
 export const entryTerm = (namespace: string, entry: string): Buffer => termOf(namespace, "entry", entry);
+
+/** Spares a sweep from reading the records whose artifacts never expire. */
+export const expiringTerm = (namespace: string, entry: string): Buffer => termOf(namespace, "expiring", entry);
 
 export const memberTerm = (namespaceUid: string, { kind, name = "", uid }: MemberRef): Buffer =>
   uid === undefined ? termOf(namespaceUid, kind, "name", name) : termOf(namespaceUid, kind, "uid", uid);
@@ -74,6 +77,7 @@ export function* termsOf(namespaceUid: string, record: ArchiveRecord): Generator
       yield termOf(namespaceUid, kind.resource.kind, key, object.metadata[key]);
   }
   for (const entry of entriesOf(record)) yield entryTerm(namespace, entry);
+  for (const entry of expiringEntriesOf(record)) yield expiringTerm(namespace, entry);
 }
 
 /** A run matches if it has one term of each group in `required`, and no term of `excluded`. */

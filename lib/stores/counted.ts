@@ -24,6 +24,7 @@ export function countedStore(store: Store, errors: StoreErrors): Store {
     stat: (ref) => counted("open", store.stat(ref)),
     list: () => store.list(),
     delete: (runUid) => counted("delete", store.delete(runUid)),
+    deleteArtifacts: (runUid, names) => counted("delete", store.deleteArtifacts(runUid, names)),
     abandonUploads: async (before) => store.abandonUploads?.(before),
     caches: countedObjects(store.caches),
     workspaces: countedObjects(store.workspaces),

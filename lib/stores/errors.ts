@@ -20,14 +20,19 @@ export async function blameStore<T>(call: () => Promise<T>): Promise<T> {
       throw new ArtifactInvalidError(`the artifact store rejected the path: ${error.message}`, { cause: error });
     }
     if (error instanceof FilesError) {
-      throw new StoreUnavailableError(`the artifact store failed: ${error.message}`, { cause: error });
+      throw new StoreUnavailableError(`the artifact store failed: ${error.message}`, {
+        cause: error,
+        isFull: error.code === "NoSpace",
+      });
     }
     throw error;
   }
 }
 
 export const missingError = (path: string) =>
-  new ArtifactMissingError(`nothing is stored at ${path}; the Run that produced the artifact may have been deleted`);
+  new ArtifactMissingError(
+    `nothing is stored at ${path}; the artifact may have expired, or the Run that produced the artifact may have been deleted`,
+  );
 
 /** @param where the artifact's location; `ownLocation` is the location that this Runtime uses instead */
 export const otherStoreError = (where: string, ownLocation: string) =>

@@ -55,12 +55,18 @@ export function parseArtifactPath(path: string): ArtifactTarget {
   return { runUid, name };
 }
 
-const storedAt = /(?:^|\/)runs\/([^/]+)\/artifacts\/[^/]+$/;
+const storedAt = /(?:^|\/)runs\/([^/]+)\/artifacts\/([^/]+)$/;
+
+/** Returns the Run and the name that a reference points to, in any store. */
+export function targetOf({ location }: Pick<ArtifactRef, "location">): ArtifactTarget | undefined {
+  const [, runUid, name] = storedAt.exec(location.filesystem?.path ?? location.s3?.key ?? "") ?? [];
+  return runUid === undefined || name === undefined ? undefined : { runUid, name };
+}
 
 /**
  * Returns the UID of the Run whose artifact a reference points to, in any store. Returns undefined if the reference points to no
  * artifact.
  */
-export function runUidOf({ location }: Pick<ArtifactRef, "location">): string | undefined {
-  return storedAt.exec(location.filesystem?.path ?? location.s3?.key ?? "")?.[1];
+export function runUidOf(ref: Pick<ArtifactRef, "location">): string | undefined {
+  return targetOf(ref)?.runUid;
 }

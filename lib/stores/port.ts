@@ -19,6 +19,8 @@ export interface ArtifactStore {
   list(): AsyncIterable<StoredRun>;
   /** Removes all data of one Run of this cluster and namespace. Missing data is not an error. */
   delete(runUid: string): Promise<void>;
+  /** Removes some artifacts of a finished Run of this cluster and namespace, and leaves its logs. Missing data is not an error. */
+  deleteArtifacts(runUid: string, names: readonly string[]): Promise<void>;
   /**
    * Removes the remains of uploads that began before the given time (milliseconds since the epoch) and that `delete` cannot see.
    */
@@ -112,6 +114,8 @@ export interface StoredRun {
   readonly runUid: string;
   /** The time of the last change that the store knows of, in milliseconds since the epoch. */
   readonly modifiedAt: number;
+  /** Absent or false if the Run has only logs. */
+  readonly hasArtifacts?: boolean;
 }
 
 /** The owner of artifacts. It is stored next to them, and checked before anything is read or removed. */
@@ -143,6 +147,13 @@ export class ArtifactMissingError extends Error {
 /** The store failed (down, disk full, connection lost). Retry with backoff. */
 export class StoreUnavailableError extends Error {
   override readonly name = "StoreUnavailableError";
+  /** Whether the store has no space left, so that a sweep might help. */
+  readonly isFull: boolean;
+
+  constructor(message: string, options?: ErrorOptions & { readonly isFull?: boolean | undefined }) {
+    super(message, options);
+    this.isFull = options?.isFull ?? false;
+  }
 }
 
 /** The store rejected the request (no such bucket, access denied). An administrator must fix that, so it is not retried. */

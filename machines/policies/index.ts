@@ -6,6 +6,7 @@ import { writerTables } from "../lib/transition-table.ts";
 import { uniteWriters } from "../lib/union.ts";
 import { released } from "../released.ts";
 import { type AdmissionPolicy, changesOnly, isAgentOf, podUid, quoted, type ResourceRule } from "./admission-policy.ts";
+import { artifactDeletionPolicy } from "./artifact-deletion.ts";
 import { endpointPolicies, type Release } from "./endpoints.ts";
 import {
   agentLeasePolicy,
@@ -63,6 +64,7 @@ export function admissionPolicies(identities: Identities): readonly AdmissionPol
     ...controllerPolicies(identities.controller),
     ...endpointPolicies(identities.release),
     serviceAccountPolicy,
+    artifactDeletionPolicy,
   ];
 }
 

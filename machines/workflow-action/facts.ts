@@ -1,7 +1,9 @@
 /** The facts from which the WorkflowAction statechart decides, and the messages with which it explains a rejection. */
+
 import type { Cause } from "#api/causes.ts";
 import { reopensRun, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { ReusedArtifacts } from "./expired-artifacts.ts";
 import type { NeededArtifacts } from "./needed-artifacts.ts";
 import type { PartialJobs } from "./partial-jobs.ts";
 
@@ -88,7 +90,7 @@ export interface LastAttempt extends About {
 
 export interface RetryRequest extends RetrySelector, LastAttempt {}
 
-export interface Retry extends RetrySelector, NeededArtifacts, PartialJobs {
+export interface Retry extends RetrySelector, NeededArtifacts, ReusedArtifacts, PartialJobs {
   readonly jobIds: readonly string[];
   readonly changedInputs: readonly string[];
   readonly outputsUseChangedInputs: boolean;

@@ -9,6 +9,7 @@ import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
+import { findExpiredArtifact, type ReusedArtifacts } from "./expired-artifacts.ts";
 import * as facts from "./facts.ts";
 import { findMissingArtifact, type NeededArtifacts } from "./needed-artifacts.ts";
 import * as partial from "./partial-jobs.ts";
@@ -30,6 +31,7 @@ export const actionFailureReasons = [
   "InvalidInputs",
   "UnsupportedAction",
   "ArtifactMissing",
+  "ArtifactExpired",
   "CannotContinueJob",
   "NameCollision",
   "ChildRefused",
@@ -167,6 +169,8 @@ export const workflowActionMachine = setup({
       jobIds.length === 0 && !(changedInputs.length > 0 && outputsUseChangedInputs),
     /** A job that would run needs an artifact that no longer exists, or was never produced. */
     anArtifactIsMissing: (_, needed: NeededArtifacts) => findMissingArtifact(needed) !== undefined,
+    /** A job that would run may download an artifact of kept work that has expired, or that a user has deleted. */
+    anArtifactHasExpired: (_, reused: ReusedArtifacts) => findExpiredArtifact(reused) !== undefined,
     /** With `fromFailedStep`, an input changes, or both the finished and the remaining work of a job use the attempt number. */
     aValueWouldChange: (_, retry: facts.Retry) => partial.findChangedValue(retry) !== undefined,
     /** With `fromFailedStep`, a job was undone, or its dependency or its whole matrix runs again. */
@@ -345,6 +349,13 @@ export const workflowActionMachine = setup({
             meta: { writer: "controller", reason: "ArtifactMissing" },
           },
           {
+            guard: { type: "anArtifactHasExpired", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("ArtifactExpired", findExpiredArtifact),
+            description: "The producer of an expired artifact must run again too.",
+            meta: { writer: "controller", reason: "ArtifactExpired" },
+          },
+          {
             guard: { type: "aValueWouldChange", params: ({ event }) => event },
             target: "Failed",
             actions: reject("CannotContinueJob", partial.findChangedValue),
@@ -464,6 +475,13 @@ export const workflowActionMachine = setup({
             actions: reject("ArtifactMissing", findMissingArtifact),
             description: "A dependent job cannot run without an artifact.",
             meta: { writer: "controller", reason: "ArtifactMissing" },
+          },
+          {
+            guard: { type: "anArtifactHasExpired", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("ArtifactExpired", findExpiredArtifact),
+            description: "A dependent job cannot run with an expired artifact.",
+            meta: { writer: "controller", reason: "ArtifactExpired" },
           },
         ],
         RUN_RECREATED: {

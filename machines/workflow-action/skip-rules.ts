@@ -1,5 +1,7 @@
 /** The facts about a Skip, and the rules that reject it. Each rule returns the message for the first violation. */
+
 import { listOf } from "#util/list-of.ts";
+import type { ReusedArtifacts } from "./expired-artifacts.ts";
 import type { LastAttempt } from "./facts.ts";
 import type { NeededArtifacts } from "./needed-artifacts.ts";
 
@@ -42,7 +44,7 @@ export interface SuppliedOutputs {
   readonly bytes: number;
 }
 
-export interface Skip extends LastAttempt, NeededArtifacts {
+export interface Skip extends LastAttempt, NeededArtifacts, ReusedArtifacts {
   readonly selector: string;
   readonly selected: readonly SelectedJob[];
   /** The gates of the selected jobs and of the failed jobs before them, at any depth, that no condition has excluded. */

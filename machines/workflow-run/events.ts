@@ -59,6 +59,7 @@ export type WorkflowRunEvent =
   | {
       type: "RETRY";
       rootAttempt?: number;
+      expiredArtifacts?: updates.ExpiredArtifacts;
       jobs: Record<string, JobStatus>;
       inputs?: Record<string, unknown>;
       displayName?: string;

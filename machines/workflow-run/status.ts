@@ -150,6 +150,7 @@ export function timeOut(
 
 /** The reason that a run reports for each kind of shutdown. */
 const shutdownReasons = { Stop: "Stopped", Terminate: "Terminated" } as const;
+export type ExpiredArtifacts = NonNullable<WorkflowRunFields["expiredArtifacts"]>;
 export type Shutdown = keyof typeof shutdownReasons;
 
 /** Records a shutdown request. An existing reason is kept, so a run that timed out still reports TimedOut. */
@@ -205,6 +206,7 @@ export function retry(
   fields: WorkflowRunFields,
   again: {
     rootAttempt?: number;
+    expiredArtifacts?: ExpiredArtifacts;
     jobs: Jobs;
     inputs?: Record<string, unknown>;
     displayName?: string;
@@ -232,6 +234,7 @@ export function retry(
     ...(displayName !== undefined && { displayName: clip(displayName, 256) }),
     ...(trigger && { trigger }),
     ...(again.rootAttempt && { rootAttempt: again.rootAttempt }),
+    ...(again.expiredArtifacts && { expiredArtifacts: again.expiredArtifacts }),
     attempt: (fields.attempt ?? 1) + 1,
     startTime: timestamp(now),
     jobs,

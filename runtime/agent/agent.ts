@@ -24,8 +24,9 @@ import { isAwaited } from "./storage/awaited-workspaces.ts";
 import { DiskReporter } from "./storage/disk-reporter.ts";
 import { DiskSpace } from "./storage/disk-space.ts";
 import { LastSaves } from "./storage/last-saves.ts";
+import { createReclaimer } from "./storage/reclaimer.ts";
 import { removeStrayFiles } from "./storage/stray-files.ts";
-import { runSweeper } from "./storage/sweeper.ts";
+import { runSweeper, type SweeperDeps, sweepFullStore } from "./storage/sweeper.ts";
 import { WorkspaceTransfers } from "./storage/transfers.ts";
 import { runWorkspaceSweeper } from "./storage/workspace-sweep.ts";
 import { Workspaces } from "./storage/workspaces.ts";
@@ -109,9 +110,10 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   const workspaces = new Workspaces(deps, view);
   const disk = new DiskSpace(deps);
   const diskReporter = new DiskReporter(deps, view);
+  const reclaim = store && createReclaimer(clock, () => sweepFullStore(sweeperDeps(store), life.signal), life.signal);
   const context: RunnerContext = {
     deps,
-    pools: { clone: new Semaphore(clones), transfer: new Semaphore(transfers), disk },
+    pools: { clone: new Semaphore(clones), transfer: new Semaphore(transfers), disk, reclaim },
     workspaces,
     life: life.signal,
     isLeaving: () => draining,
@@ -396,14 +398,11 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     }
   }
 
-  async function sweep(store: ArtifactStore): Promise<void> {
+  function sweeperDeps(store: ArtifactStore): SweeperDeps {
     const { pod, namespace, runtime, runtimeUid } = self;
     const of = { namespace, pod, runtime: { name: runtime, uid: runtimeUid }, intervalMs: deps.sweepIntervalMs };
     const { caches, savedWorkspaces, hasArchive } = deps;
-    await runSweeper(
-      { client, clock, random, logger, store, keeper, caches, savedWorkspaces, hasArchive, ...of },
-      life.signal,
-    );
+    return { client, clock, random, logger, store, keeper, caches, savedWorkspaces, hasArchive, ...of };
   }
 
   function setReady(next: boolean): void {
@@ -435,7 +434,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       for (const run of runInformer.values()) consider(run);
       ender.start(life.signal);
       void watchHealth();
-      if (store !== undefined) void sweep(store);
+      if (store !== undefined) void runSweeper(sweeperDeps(store), life.signal);
     },
     async drain(timeoutMs, options) {
       draining = true;

@@ -15,6 +15,7 @@ import type { TokenIssuer } from "./identity/token-issuer.ts";
 import type { LogKeeper } from "./logs/log-keeper.ts";
 import type { Semaphore } from "./semaphore.ts";
 import type { DiskSpace } from "./storage/disk-space.ts";
+import type { Reclaim } from "./storage/reclaimer.ts";
 
 /** The Pod that this agent runs in. */
 export interface AgentIdentity {
@@ -74,6 +75,8 @@ export interface AgentDeps extends KubeDeps {
   readonly serviceEndpoint?: Promise<RunEndpoint>;
   readonly logLimits: LogLimits;
   readonly artifactLimits: ArtifactLimits;
+  /** The `artifactRetention` of the Runtime's store. */
+  readonly artifactRetentionMs?: number | undefined;
   /** Milliseconds between two sweeps of the store; see `sweeper.ts`. */
   readonly sweepIntervalMs: number;
   /** Replaces {@link killGraceMs} for tasks. */
@@ -88,6 +91,8 @@ export interface Pools {
   readonly clone: Semaphore;
   readonly transfer: Semaphore;
   readonly disk: DiskSpace;
+  /** Sweeps the store after a transfer has found it full. Absent when the Runtime has no artifactStore. */
+  readonly reclaim?: Reclaim | undefined;
 }
 
 /** The dependencies of one attempt. */

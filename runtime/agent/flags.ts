@@ -56,6 +56,7 @@ export interface AgentFlags {
   readonly keptLogs: { readonly spool: string; readonly budgetBytes: number } | undefined;
   readonly cacheBudgetBytes: number;
   readonly maxArtifactBytes: number;
+  readonly artifactRetentionMs?: number | undefined;
   /** The Pod has no executor, and its agent only reads the store. */
   readonly isReader?: true;
   /** The port for probes and the drain hook. Absent in a local cluster, where readiness is reported by a message. */
@@ -87,6 +88,7 @@ const flagNames = [
   "log-budget",
   "cache-budget",
   "max-artifact-bytes",
+  "artifact-retention",
   "role",
   "one-run",
 ] as const;
@@ -119,6 +121,7 @@ export function parseFlags(args: readonly string[], env: Environment): AgentFlag
     podIp: env.POD_IP,
     ...(env.KRUNTIMES_RESERVED_PORTS && { reservedPorts: env.KRUNTIMES_RESERVED_PORTS.split(",").map(Number) }),
     ...(env.KRUNTIMES_SESSION_LINKS && { sessionLinks: env.KRUNTIMES_SESSION_LINKS }),
+    artifactRetentionMs: duration("artifact-retention", values["artifact-retention"]),
     maxArtifactBytes: bytes(
       "max-artifact-bytes",
       values["max-artifact-bytes"] ?? String(defaultArtifactLimits.artifactBytes),

@@ -83,7 +83,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
   if (store !== undefined && flags.artifactAddress !== undefined) {
     listenForArtifacts(
       flags.artifactAddress,
-      createArtifactServer({ client, store, namespace: owner.namespace }),
+      createArtifactServer({ client, clock: ports.clock, store, namespace: owner.namespace }),
       ports,
     );
   }
@@ -136,6 +136,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
       workers: listenForWorkers(`${dirname(flags.socket)}/workers.sock`, maxAnswerBytes, systemClock),
       logLimits: defaultLogLimits,
       artifactLimits: artifactLimitsFor(flags.maxArtifactBytes),
+      artifactRetentionMs: flags.artifactRetentionMs,
       sweepIntervalMs: flags.sweepIntervalMs,
       gracePeriodMs: flags.gracePeriodMs,
       hasArchive: flags.hasArchive,

@@ -1,9 +1,11 @@
+import { retentionDirectory } from "#api/artifact-retention.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { checkArtifactName } from "#api/paths.ts";
 import { type Entry, type Files, isFilesError } from "#files/port.ts";
 import { contentTypeOf } from "#runtime/artifacts/content-type.ts";
 import { type ArtifactLimits, showBytes } from "#runtime/artifacts/limits.ts";
 import { packDirectory } from "#runtime/artifacts/pack.ts";
+import { type Retention, retentionOf } from "#runtime/artifacts/retention.ts";
 import { movedMarker } from "#runtime/artifacts/unstored.ts";
 import { EntryBudget, plainKind, walkTree } from "#runtime/artifacts/walk.ts";
 import { blameArtifact } from "#stores/errors.ts";
@@ -17,6 +19,8 @@ export interface CollectRequest {
   /** Name of the Runtime, for messages. */
   readonly runtime: string;
   readonly limits: ArtifactLimits;
+  /** By default, the artifacts do not expire. */
+  readonly retention?: Retention;
   /** Returns whether a name contains the value of a Secret. By default, no name does. */
   readonly reveals?: (name: string) => boolean;
   /** Milliseconds since the epoch. */
@@ -85,7 +89,7 @@ function largestFirst(a: Entry, b: Entry): number {
 
 async function childrenOf(files: Files, directory: string, maxArtifacts: number): Promise<readonly Entry[]> {
   try {
-    return await files.list(directory, maxListedEntries);
+    return (await files.list(directory, maxListedEntries)).filter(({ name }) => name !== retentionDirectory);
   } catch (error) {
     if (isFilesError(error, "Missing")) return []; // the Run removed the directory, so it has no artifacts
     if (isFilesError(error, "TooMany")) throw tooMany(maxArtifacts);
@@ -116,12 +120,13 @@ async function examine(files: Files, request: CollectRequest, entry: Entry, budg
 async function storeOne(
   files: Files,
   store: ArtifactStore,
-  { directory, runUid, limits, now, signal }: CollectRequest,
+  { directory, runUid, limits, retention, now, signal }: CollectRequest,
   { name, type, mode, modifiedAt, sizeBytes }: Found,
   left: number,
 ): Promise<ArtifactRef> {
   const path = `${directory}/${name}`;
   const what = `artifact "${name}"`;
+  const retentionSeconds = retention && (await retentionOf(files, directory, name, retention));
   const bytes =
     type === "File"
       ? readFile(files, path, what)
@@ -145,6 +150,7 @@ async function storeOne(
     ...(type === "File" && (mode & 0o111) !== 0 && { executable: true }),
     ...(type === "File" && modifiedAt >= 0 && modifiedAt < endOfTime && { modifiedAt: timestamp(modifiedAt) }),
     createdAt: timestamp(now()),
+    ...(retentionSeconds !== undefined && { retentionSeconds }),
   };
 }
 

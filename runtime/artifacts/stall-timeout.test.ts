@@ -22,6 +22,7 @@ function make(change: Partial<ArtifactStore> = {}) {
     stat: (ref) => memory.stat(ref),
     list: () => memory.list(),
     delete: (uid) => memory.delete(uid),
+    deleteArtifacts: (...args) => memory.deleteArtifacts(...args),
     ...change,
   };
   const abort = new AbortController();

@@ -1,3 +1,4 @@
+import { retentionDirectory } from "#api/artifact-retention.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
 
@@ -30,7 +31,7 @@ export async function keepUnstored(files: Files, layout: RunLayout, stored: read
   let count = 0;
   let problem: unknown;
   for await (const name of await files.names(layout.artifacts)) {
-    if (name === movedMarker || stored.includes(name)) continue;
+    if (name === movedMarker || name === retentionDirectory || stored.includes(name)) continue;
     if (count === 0) {
       await prepareTarget(files, target);
       await files.writeFile(marker, new Uint8Array());

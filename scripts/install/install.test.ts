@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { parse } from "yaml";
 
 test.each([
   ["install.sh", "specify your registry"],
@@ -34,4 +35,35 @@ test("helm test runs the workflow of the README", () => {
 test("the included store has the version of versitygw that the tests use", () => {
   const [, version] = /^versitygw_version=(\S+)/m.exec(read("test/cluster/settings.sh")) ?? [];
   expect(read("images/store.Dockerfile")).toContain(`/versitygw:v${version}\n`);
+});
+
+function describeStore(manifest: string): string {
+  const script = "set -euo pipefail; . scripts/install/summary.sh; describe_store";
+  const { status, stdout, stderr } = spawnSync("bash", ["-c", script], { encoding: "utf8", input: manifest });
+  expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
+  return stdout;
+}
+
+test("the recommended values leave the daily space for artifacts that the help text announces", () => {
+  const { size } = parse(read("charts/kruntimes-runtimes/values.yaml")).artifacts;
+  const { artifactRetention, logBudgetBytes } = parse(
+    read("charts/kruntimes-runtimes/values-recommended.yaml"),
+  ).artifacts;
+  const summary = describeStore(`
+    requests: { cpu: 100m, ephemeral-storage: 5Gi }
+    requests: { storage: ${size} }
+    artifactStore:
+      logBudgetBytes: ${logBudgetBytes}
+      artifactRetention: "${artifactRetention}"`);
+  expect(summary).toMatch(/expire 168h .*\n.* 10Gi .* 1024 MiB of new artifacts a day.*\n.* exceed 1024 MiB/);
+  expect(read("scripts/install.sh")).toMatch(
+    /expire after 7 days, so that the store's 10 GiB\sare enough for 1 GiB a day/,
+  );
+});
+
+test("the summary reports an installation that has not opted in, and a release without a store", () => {
+  expect(describeStore("  artifactStore:\n    driver: S3")).toMatch(
+    /^Artifacts are kept as long as their runs.*\n.* 256 MiB/,
+  );
+  expect(describeStore("kind: Runtime")).toBe("");
 });

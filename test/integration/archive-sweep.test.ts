@@ -8,6 +8,7 @@ import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
 const namespace = "default";
+const visitExpiring = () => Promise.reject(new Error("this sweep does not ask about expiry"));
 
 /**
  * Sweeps a store whose entries are named by numbers, and adds the deleted entries to `deleted`.
@@ -25,7 +26,7 @@ function sweep(
     if (isArchived && each.path === referenceReviewsPath(namespace)) {
       const referencedEntries = async (_: string, entries: readonly string[]) =>
         entries.filter((entry) => isArchived(entry, hasScanned));
-      return reviewReferences({ referencedEntries }, namespace, each.body) as Promise<T>;
+      return reviewReferences({ referencedEntries, visitExpiring }, namespace, each.body) as Promise<T>;
     }
     hasScanned = true;
     return world.client.transport.request(each);
@@ -66,8 +67,8 @@ test("a missing archive API is not mistaken for an empty archive", async () => {
 test.each([{}, { spec: { entries: [1] } }, { spec: { entries: Array(1001).fill("a") } }])(
   "invalid review %# is rejected",
   async (body) => {
-    await expect(reviewReferences({ referencedEntries: async () => [] }, namespace, body)).rejects.toThrow(
-      "spec.entries must be",
-    );
+    await expect(
+      reviewReferences({ referencedEntries: async () => [], visitExpiring }, namespace, body),
+    ).rejects.toThrow("spec.entries must be");
   },
 );

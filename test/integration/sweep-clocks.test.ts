@@ -99,10 +99,12 @@ test.each(Object.entries(skews))(
       };
       const counting: ArtifactStore = {
         driver: store.driver,
-        list() {
+        list: () => store.list(),
+        // Each sweep calls this once.
+        async abandonUploads() {
           sweeps++;
-          return store.list();
         },
+        deleteArtifacts: (runUid, names) => store.deleteArtifacts(runUid, names),
         put: (target, content, options) => store.put(target, content, options),
         open: (ref) => store.open(ref),
         owner: store.owner,

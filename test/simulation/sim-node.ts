@@ -166,6 +166,7 @@ export class SimNode {
         self: flags.self,
         logLimits: defaultLogLimits,
         artifactLimits: defaultArtifactLimits,
+        artifactRetentionMs: flags.artifactRetentionMs,
         sweepIntervalMs: flags.sweepIntervalMs,
         gracePeriodMs: flags.gracePeriodMs,
         hasArchive: flags.hasArchive,

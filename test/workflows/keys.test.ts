@@ -35,6 +35,7 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
     "job.github",
     "step.github",
   ],
+  "has no effect until at least a day after the run has ended, which no scenario reaches": ["step.retention-days"],
   "is another spelling of a generated key or action": ["Workflow.true", "WorkflowRun.shutdown"],
   "only matters for deletions, which test/simulation generates": [
     "Workflow.ttlSecondsAfterFinished",

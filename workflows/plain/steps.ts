@@ -54,7 +54,7 @@ export function plainTimeout(spec: Pick<StepSpec, "timeout" | "timeout-minutes">
 
 /** Inputs that every built-in action accepts, because they only tune speed or storage. */
 const tuning =
-  /^(fetch-depth|fetch-tags|persist-credentials|clean|show-progress|retention-days|compression-level|overwrite|cache|cache-dependency-path|check-latest|distribution|allow-prereleases|path|pattern|merge-multiple)$/;
+  /^(fetch-depth|fetch-tags|persist-credentials|clean|show-progress|compression-level|overwrite|cache|cache-dependency-path|check-latest|distribution|allow-prereleases|path|pattern|merge-multiple)$/;
 
 /** If a step uses a built-in action, returns it as a task for the step runner, followed by its post step. */
 function withTask(step: PlainStep, { path, errors, isInJob }: NormalizeContext): [PlainStep, ...PlainStep[]] {

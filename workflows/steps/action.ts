@@ -11,6 +11,7 @@ import type { CompiledWork, StepKind } from "./kind.ts";
 export const actionStep: StepKind<ActionWork> = {
   rejectedFields: {
     "working-directory": "Set it on a run step.",
+    "retention-days": "Set it on the run step that writes the artifacts.",
     shell: "Remove it. Only a run step has a shell.",
     retry: "Set retry on the job or on the steps of the Action.",
   },

@@ -6,7 +6,7 @@ import type { StepKind } from "./kind.ts";
 
 /** A built-in action or a service in a kruntimes workflow. The GitHub step runner executes it. */
 export const builtInStep: StepKind<BuiltInWork> = {
-  rejectedFields: {},
+  rejectedFields: { "retention-days": "For actions/upload-artifact, move it into with." },
   node: "Step",
   compile({ task = { phase: "setup" } }, { scopes, path }) {
     const templates = new Map<string, Template>();

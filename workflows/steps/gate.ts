@@ -13,6 +13,7 @@ import type { CompiledWork, StepKind } from "./kind.ts";
 export const gateStep: StepKind<GateWork> = {
   rejectedFields: {
     "working-directory": "Set it on a run step.",
+    "retention-days": "Set it on the run step that writes the artifacts.",
     shell: "Remove it. Only a run step has a shell.",
     with: "Use env to set variables. The with field only passes inputs to an Action.",
     env: "Remove it. A gate does not run a program.",

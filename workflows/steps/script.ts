@@ -17,7 +17,9 @@ export const scriptStep: StepKind<ScriptWork> = {
   },
   node: "Step",
   compile(spec, context) {
-    const { work, errors } = compileRun(spec, context);
+    const { work: script, errors } = compileRun(spec, context);
+    const retentionDays = spec["retention-days"];
+    const work = retentionDays === undefined ? script : { ...script, retentionDays };
     const written = spec["working-directory"];
     if (written === undefined) return { work, errors };
     const directory = compileTemplate(written, context.scopes.rest, under(context.path, "working-directory"));

@@ -42,6 +42,9 @@ spec:
     {{- if not (kindIs "invalid" $.Values.artifacts.logBudgetBytes) }}
     logBudgetBytes: {{ int64 $.Values.artifacts.logBudgetBytes }}
     {{- end }}
+    {{- with $.Values.artifacts.artifactRetention }}
+    artifactRetention: {{ quote . }}
+    {{- end }}
     {{- with $.Values.artifacts.maxArtifactBytes }}
     maxArtifactBytes: {{ int64 . }}
     {{- end }}

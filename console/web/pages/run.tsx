@@ -78,6 +78,7 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
               resource="runs"
               namespace={namespace}
               name={name}
+              holder={run}
               artifacts={(status?.artifactRefs ?? []).map((ref) => [ref.name, ref])}
             />
             <LogView

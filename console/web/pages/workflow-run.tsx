@@ -175,6 +175,7 @@ function RunDetails({
         resource="workflowruns"
         namespace={namespace}
         name={name}
+        holder={run}
         artifacts={Object.entries(run.status?.jobs ?? {}).flatMap(([id, { artifacts = {} }]) =>
           Object.entries(artifacts).map(([artifact, ref]) => [`${id}/${artifact}`, ref] as const),
         )}

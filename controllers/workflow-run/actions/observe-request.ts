@@ -10,6 +10,7 @@ import { bytesOf, freeBytes, freeBytesForInputs } from "../status/budget.ts";
 import type { AttemptContext } from "./attempt.ts";
 import { passedGates, selectedJobs, suppliedOutputs } from "./observe-skip.ts";
 import type { ActionRequest } from "./request.ts";
+import { reusedArtifactFacts } from "./reused-artifacts.ts";
 
 /** Reports what a WorkflowAction requests, and the state of its run after the preceding actions. */
 export const requestObservers: Observers<typeof workflowActionMachine, ActionRequest> = {
@@ -66,6 +67,7 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
       changedInputs: [...changedInputs],
       outputsUseChangedInputs: outputsUseInputs(plan, changedInputs),
       neededArtifacts: artifactsOf(request, context),
+      ...reusedArtifactFacts(result.attempt),
       partialJobs,
       ignoreCleanup: context.options.ignoreCleanup === true,
       // The jobs may be stored in pages, so the space that they free is not available for the inputs.
@@ -82,6 +84,7 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
       selected: result ? selectedJobs(result) : [],
       gates: result ? passedGates(result) : [],
       neededArtifacts: result ? artifactsOf(request, result.attempt.context) : [],
+      ...(result ? reusedArtifactFacts(result.attempt) : { reusedArtifacts: [], repeatCommand: "" }),
       outputs: suppliedOutputs(action.spec.skip?.outputParameters),
       freeBytes: freeBytes(snapshot.context.status),
     };

@@ -1,3 +1,4 @@
+import { jobArtifacts, lifetimeOf, recordExpiry } from "#api/artifact-expiry.ts";
 import { type Settled, step } from "#machines/lib/settle.ts";
 import { type WorkflowRunEvent, type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { planIn, type RunContext } from "../run/context.ts";
@@ -9,7 +10,7 @@ import type { ActionRequest, Applied } from "./request.ts";
 /** Retry: restarts a run that has ended, with a new attempt for every job that still has work to do. */
 export function retry(request: ActionRequest): Applied {
   const { attempt, inputFields } = acceptedRetry(request);
-  const { snapshot, taken } = reopenRun(request, { jobs: attempt.nextJobs, ...inputFields });
+  const { snapshot, taken } = reopenRun(request, { jobs: attempt.nextJobs, ...inputFields, ...expiryFields(request) });
   const history = {
     ...(attempt.context.changedInputs.size > 0 && { changedInputs: true }),
     ...(atEveryDepth(attempt, ({ keptSteps }) => keptSteps).size > 0 && { fromFailedStep: true }),
@@ -42,6 +43,12 @@ export function reopenRun(
   const { suspend, shutdown } = run.spec;
   const asSpec = { ...(suspend && { suspend }), ...(shutdown && { shutdown }) };
   return step(workflowRunMachine, snapshot, { type: "RETRY", ...attempt, ...asSpec, now });
+}
+
+/** Records which artifacts have expired, in the top-level run that a Retry or a Skip reopens. */
+export function expiryFields({ run, calledRuns = [], now }: ActionRequest) {
+  const expiredArtifacts = recordExpiry([run, ...calledRuns].flatMap(jobArtifacts), lifetimeOf(run), now);
+  return expiredArtifacts && { expiredArtifacts };
 }
 
 export function acceptedRetry({ retryResult }: ActionRequest): RetryResult & { readonly ok: true } {

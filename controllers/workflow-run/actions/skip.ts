@@ -3,13 +3,13 @@ import { listOf } from "#workflows/field-error.ts";
 import { describeAttempt } from "./describe-attempt.ts";
 import type { SkipResult } from "./plan-skip.ts";
 import type { ActionRequest, Applied } from "./request.ts";
-import { reopenRun } from "./retry.ts";
+import { expiryFields, reopenRun } from "./retry.ts";
 
 /** Skip: continues a run that has ended, as if the selected jobs had succeeded with the supplied outputs. */
 export function skip(request: ActionRequest): Applied {
   const { action, run } = request;
   const { attempt, selected } = acceptedSkip(request);
-  const { snapshot, taken } = reopenRun(request, { jobs: attempt.nextJobs });
+  const { snapshot, taken } = reopenRun(request, { jobs: attempt.nextJobs, ...expiryFields(request) });
   const jobs = listOf(selected.map(({ id }) => id));
   const suppliedOutputs = Object.keys(action.spec.skip?.outputParameters ?? {}).length > 0;
   const history = { jobs: clip(jobs, 512), ...(suppliedOutputs && { suppliedOutputs }) };

@@ -74,7 +74,10 @@ function inputsOf(context: JobContext): Given {
   for (const [name, source] of callOf(context.job)?.artifacts ?? []) {
     const found = resolveReference(source, `with "${name}"`, context.jobs, jobValuesOf(context));
     if ("ok" in found) return found;
-    if (found[0] !== undefined) inputs.push([name, found[0].ref]);
+    if (found[0] === undefined) continue;
+    // The caller decides when the artifact expires, and after a rollback, version 0.3.0 would reject the field in an input.
+    const { retentionSeconds: _, ...ref } = found[0].ref;
+    inputs.push([name, ref]);
   }
   return { ok: true, inputs: Object.fromEntries(inputs) };
 }

@@ -1,5 +1,6 @@
 /** The controller's side of the steps that the GitHub step runner executes. */
 
+import { artifactState, lifetimeOf } from "#api/artifact-expiry.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { workflowSecrets } from "#api/labels.ts";
@@ -129,9 +130,12 @@ function succeeded<T extends { readonly ok: true }>(result: T | { readonly ok: f
 }
 
 /** As on GitHub, a step can download every artifact of the run, including those of calling and called workflows. */
-function availableArtifacts({ relatives, job, jobs, jobStatus: status }: JobContext) {
+function availableArtifacts({ relatives, job, jobs, jobStatus: status, root, run, now }: JobContext) {
   const others = (relatives?.() ?? []).flatMap((run) => Object.values(run.status?.jobs ?? {}));
-  return artifactsOf([...others, ...Object.values({ ...jobs, [job.id]: status })]);
+  const all = artifactsOf([...others, ...Object.values({ ...jobs, [job.id]: status })]);
+  // After a Retry, the jobs that were kept can still list artifacts that have been removed.
+  const { completionTime: _, ...lifetime } = lifetimeOf(root ?? run);
+  return all.filter((ref) => artifactState(ref, lifetime, now) === "Available");
 }
 
 function reportOf(context: JobContext, work: GithubWork | BuiltInWork, run: Run): StepReport {

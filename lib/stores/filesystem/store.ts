@@ -212,7 +212,11 @@ class FilesystemStore implements Store {
       const belongsToStore = marker === undefined ? await this.#isEmpty(runUid) : isOwner(marker, this.#options.owner);
       if (!belongsToStore) continue;
       const artifacts = await blameStore(() => this.#files.stat(`${path}/artifacts`));
-      yield { runUid, modifiedAt: Math.max(entry.modifiedAt, artifacts?.modifiedAt ?? 0) };
+      yield {
+        runUid,
+        modifiedAt: Math.max(entry.modifiedAt, artifacts?.modifiedAt ?? 0),
+        hasArtifacts: artifacts !== undefined,
+      };
     }
   }
 
@@ -228,7 +232,10 @@ class FilesystemStore implements Store {
   async *#listLogs() {
     for await (const run of this.list()) {
       const logs = await blameStore(() => this.#entries(this.#path(logsPath(run.runUid))));
-      if (logs.length > 0) yield { ...run, sizeBytes: logs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) };
+      if (logs.length === 0) continue;
+      // The expiry of artifacts changes the time of the Run's directory, which must not make its logs look new.
+      const modifiedAt = logs.reduce((latest, log) => Math.max(latest, log.modifiedAt), 0);
+      yield { runUid: run.runUid, modifiedAt, sizeBytes: logs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) };
     }
   }
 
@@ -243,6 +250,18 @@ class FilesystemStore implements Store {
         if (name !== ownerMarkerName) await this.#files.remove(`${run}/${name}`);
       }
       await this.#files.remove(run);
+    });
+  }
+
+  async deleteArtifacts(runUid: string, names: readonly string[]): Promise<void> {
+    await blameStore(async () => {
+      const marker = await this.#marker(runUid);
+      if (marker === undefined) return;
+      if (!isOwner(marker, this.#options.owner)) throw foreignError(runUid);
+      for (const name of names) await this.#files.remove(this.#path(artifactPath({ runUid, name })));
+      await this.#files.removeDirectory(`${this.#path(runPath(runUid))}/artifacts`).catch((error: unknown) => {
+        if (!isFilesError(error, "NotEmpty")) throw error;
+      });
     });
   }
 

@@ -6,6 +6,7 @@ interface Failure {
   readonly codes: RegExp;
   /** Retrying does not help. */
   readonly isFinal: boolean;
+  readonly isFull?: true;
   /** Returns the rest of the message after "bucket NAME", given the source of the credentials. */
   readonly describe: (credentials: string) => string;
 }
@@ -54,7 +55,8 @@ const failures: readonly Failure[] = [
   {
     codes: /QuotaExceeded$|StorageFull$|^507$/,
     isFinal: true,
-    describe: () => "is full; raise its quota, or delete old Runs",
+    isFull: true,
+    describe: () => "is full; raise its quota, or delete old Runs or their artifacts",
   },
   {
     codes: /CERT|UNABLE_TO_VERIFY/,
@@ -113,5 +115,6 @@ export function storeError(error: unknown, { bucket, credentialsSecretName }: Bu
     known?.describe(from) ?? `did not respond as expected; check the server, and ${field}.endpoint of the Runtime`;
   return new (known?.isFinal ? StoreRefusedError : StoreUnavailableError)(
     `bucket ${bucket} ${describe} (${codes.join(", ")})`,
+    { isFull: known?.isFull },
   );
 }

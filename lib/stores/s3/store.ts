@@ -107,7 +107,10 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
   async function* allRuns() {
     // Only the directory buckets of S3 Express list their keys out of order.
     const isOrdered = !bucket.name.endsWith("--x-s3");
-    const found = new Map<string, { modifiedAt: number; sizeBytes: number; marker?: BucketObject }>();
+    const found = new Map<
+      string,
+      { modifiedAt: number; sizeBytes: number; hasArtifacts?: boolean; marker?: BucketObject }
+    >();
     for await (const object of bucket.list("runs")) {
       const runUid = runOf(object.path);
       if (runUid === undefined) continue;
@@ -119,6 +122,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
       found.set(runUid, run);
       run.modifiedAt = Math.max(run.modifiedAt, object.modifiedAt);
       if (object.path === markerPath(runUid)) run.marker = object;
+      if (object.path.startsWith(`${runPath(runUid)}/artifacts/`)) run.hasArtifacts = true;
       if (object.path.startsWith(`${logsPath(runUid)}/`)) run.sizeBytes += object.sizeBytes;
     }
     yield* found;
@@ -170,6 +174,9 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
       // Remove the marker last, so that after a crash the next sweep still recognizes the owner.
       await bucket.delete((await pathsBelow(runPath(runUid))).filter((path) => path !== markerPath(runUid)));
       await bucket.delete([markerPath(runUid)]);
+    },
+    async deleteArtifacts(runUid, names) {
+      if (await has(runUid)) await bucket.delete(names.map((name) => artifactPath({ runUid, name })));
     },
     async abandonUploads(before) {
       for await (const { path, begunAt, abort } of bucket.openUploads("runs")) {

@@ -92,6 +92,26 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       expect(await store.stat(locator)).toBeUndefined();
     });
 
+    test("removes single artifacts of a Run, and leaves its logs and the data of other owners", async () => {
+      const subject = await make();
+      const store = subject.open(owner);
+      const { runUid } = target;
+      const log = { runUid, attempt: 1 };
+      const hasArtifacts = async () => (await Array.fromAsync(store.list())).map((run) => run.hasArtifacts === true);
+      for (const name of ["a", "b"]) await store.put({ runUid, name }, stream(name), { maxBytes });
+      await store.logs.put(log, stream("log"), { maxBytes });
+      const other = subject.open({ ...owner, namespace: "other" });
+      await expect(other.deleteArtifacts(runUid, ["b"])).rejects.toThrow(ArtifactInvalidError);
+      await store.deleteArtifacts(runUid, ["a", "missing"]);
+      expect(await store.stat(store.locate({ runUid, name: "a" }))).toBeUndefined();
+      expect(await contentOf(store, store.locate({ runUid, name: "b" }))).toBe("b");
+      expect(await hasArtifacts()).toEqual([true]);
+      await store.deleteArtifacts(runUid, ["b"]);
+      await store.deleteArtifacts(runUid, ["b"]);
+      expect(await hasArtifacts()).toEqual([false]);
+      expect(await Array.fromAsync(store.logs.list())).toMatchObject([{ runUid, sizeBytes: 3 }]);
+    });
+
     test("an abort ends a put that waits for its source", async () => {
       const store = await opened();
       const abort = new AbortController();

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { changesBetween, pageName } from "#api/job-changes.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import { annotations } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
@@ -47,7 +48,7 @@ beforeEach(async () => {
   await client.of(runs).update({ ...made, status: { phase: "Pending", artifactRefs: [ref] } }, "status");
   listener = listenForArtifacts(
     { socket: socketPath },
-    createArtifactServer({ client, store: portOf(() => store), namespace: "default" }),
+    createArtifactServer({ client, clock: systemClock, store: portOf(() => store), namespace: "default" }),
     { clock: systemClock, logger: silentLogger },
   );
   await listener.listening;
@@ -234,13 +235,13 @@ test.each(Object.entries(refusals))(
 );
 
 test("a namespace sees only its own Runs", async () => {
-  const elsewhere = createArtifactServer({ client, store, namespace: "elsewhere" });
+  const elsewhere = createArtifactServer({ client, clock: systemClock, store, namespace: "elsewhere" });
   const request = { method: "GET", url: path(), headers: {}, signal: new AbortController().signal };
   expect(await elsewhere(request)).toMatchObject({ code: 404 });
 });
 
 test("downloads beyond the limit are asked to retry, and a finished download frees its slot", async () => {
-  const answer = createArtifactServer({ client, store, namespace: "default" });
+  const answer = createArtifactServer({ client, clock: systemClock, store, namespace: "default" });
   const request = { method: "GET", url: path(), headers: {}, signal: new AbortController().signal };
   const open = await Promise.all(Array.from({ length: 16 }, () => answer(request)));
   expect(open.map(({ code }) => code)).toEqual(Array(16).fill(200));
@@ -274,7 +275,7 @@ test("binds a port that is in use as soon as it is free", async () => {
   await new Promise((resolve) => other.once("listening", resolve));
   const { port } = other.address() as AddressInfo;
   const hurried = { ...systemClock, after: (ms: number, fn: () => void) => systemClock.after(ms / 500, fn) };
-  const answer = createArtifactServer({ client, store, namespace: "default" });
+  const answer = createArtifactServer({ client, clock: systemClock, store, namespace: "default" });
   const second = listenForArtifacts({ port }, answer, { clock: hurried, logger: silentLogger });
   await new Promise((resolve) => other.close(resolve));
   expect(await second.listening).toBe(port);
@@ -282,9 +283,20 @@ test("binds a port that is in use as soon as it is free", async () => {
 });
 
 test("a socket that an earlier agent left is replaced", async () => {
-  const answer = createArtifactServer({ client, store, namespace: "default" });
+  const answer = createArtifactServer({ client, clock: systemClock, store, namespace: "default" });
   const next = listenForArtifacts({ socket: socketPath }, answer, { clock: systemClock, logger: silentLogger });
   await next.listening;
   expect((await ask(path())).code).toBe(200);
   await next.close();
+});
+
+test("an artifact that a user has deleted is not served, although the sweep has not removed it yet", async () => {
+  const metadata = { annotations: { [annotations.artifactsDeleted]: "2020-01-01T00:00:00Z" } };
+  const run = await client.of(runs).patch({ name: "build", namespace: "default" }, { metadata });
+  const artifactRefs = [{ ...ref, createdAt: "2019-01-01T00:00:00Z" }];
+  await client.of(runs).update({ ...run, status: { phase: "Pending", artifactRefs } }, "status");
+  const serve = createArtifactServer({ client, clock: systemClock, store, namespace: "default" });
+  const url = `/runs/${uid}/artifacts/dist.bin?run=build`;
+  const response = await serve({ method: "GET", url, headers: {}, signal: new AbortController().signal });
+  expect(response).toMatchObject({ code: 404, body: expect.stringContaining("was deleted by a user") });
 });

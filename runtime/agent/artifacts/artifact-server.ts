@@ -1,12 +1,17 @@
+import { artifactState, describeLoss, jobArtifacts, lifetimeOf } from "#api/artifact-expiry.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { withArchive } from "#kube/archive-client.ts";
+import { readArtifactOwner } from "#kube/artifact-owner.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { loadJobDetails } from "#kube/job-details.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
-import { failure, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
+import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import {
   ArtifactInvalidError,
   ArtifactMissingError,
@@ -37,6 +42,7 @@ export interface ArtifactHttpResponse {
 
 export interface ArtifactServerDeps {
   readonly client: Client;
+  readonly clock: Pick<Clock, "now">;
   readonly store: ArtifactStore;
   readonly namespace: string;
 }
@@ -141,39 +147,38 @@ async function recordedRef(
   signal: AbortSignal,
 ): Promise<ArtifactRef> {
   const { kind, name } = asked.holder;
-  try {
-    const refs = await refsOf(deps, asked, signal);
-    const found = refs.find((ref) => isRefOf(ref, asked));
-    if (found !== undefined) return found;
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-    throw new StatusError(failure(404, "NotFound", `${kind} "${name}" not found in namespace ${deps.namespace}`));
-  }
-  const message = `${kind} ${name} has no artifact ${asked.name} of Run ${asked.runUid}`;
-  throw new StatusError(failure(404, "NotFound", message));
+  const stored = withArchive(createSummaryClient(deps.client.transport));
+  const listed = await orNothing(refsOf(deps, stored, asked, signal));
+  if (listed === undefined) throw notFound(`${kind} "${name}" not found in namespace ${deps.namespace}`);
+  const found = listed.refs.find((ref) => isRefOf(ref, asked));
+  if (found === undefined) throw notFound(`${kind} ${name} has no artifact ${asked.name} of Run ${asked.runUid}`);
+  // The data stays in the store until the next sweep, or for as long as another run needs it.
+  const owner = await readArtifactOwner(stored, listed.holder, signal);
+  const state = owner ? artifactState(found, lifetimeOf(owner), deps.clock.now()) : "Available";
+  if (state === "Available") return found;
+  throw notFound(`artifact "${found.name}" ${describeLoss(state)}; run its job again to produce a new one`);
 }
+
+const notFound = (message: string) => new StatusError(failure(404, "NotFound", message));
 
 async function refsOf(
   { client, namespace }: ArtifactServerDeps,
+  stored: Client,
   asked: ArtifactRequest,
   signal: AbortSignal,
-): Promise<readonly ArtifactRef[]> {
+): Promise<{ readonly holder: Run | WorkflowRun; readonly refs: readonly ArtifactRef[] }> {
   const { runUid, holder } = asked;
-  const stored = withArchive(createSummaryClient(client.transport));
   const ref = { namespace, name: holder.name };
   if (holder.kind === "Run") {
-    const { metadata, status } = await stored.of(runs).get(ref, signal);
-    return metadata.uid === runUid ? (status?.artifactRefs ?? []) : [];
+    const run = await stored.of(runs).get(ref, signal);
+    return { holder: run, refs: run.metadata.uid === runUid ? (run.status?.artifactRefs ?? []) : [] };
   }
   const run = await stored.of(workflowRuns).get(ref, signal);
-  const listed = artifactsOf(run);
+  const listed = jobArtifacts(run);
   // The summary of a finished large run lists most artifacts, and its pages can have tens of megabytes.
-  if (listed.some((each) => isRefOf(each, asked))) return listed;
-  return artifactsOf(await loadJobDetails(client.of(controllerRevisions), run, signal));
+  if (listed.some((each) => isRefOf(each, asked))) return { holder: run, refs: listed };
+  return { holder: run, refs: jobArtifacts(await loadJobDetails(client.of(controllerRevisions), run, signal)) };
 }
-
-const artifactsOf = ({ status }: WorkflowRun): ArtifactRef[] =>
-  Object.values(status?.jobs ?? {}).flatMap((job) => Object.values(job.artifacts ?? {}));
 
 const tooMany = () =>
   new StatusError(failure(429, "TooManyRequests", `${maxDownloads} artifact downloads are already in progress`), 1000);

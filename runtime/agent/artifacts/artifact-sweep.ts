@@ -25,7 +25,7 @@ export interface SweepDeps {
 const pageSize = 500;
 
 /** The number of entries that one scan of the cluster decides. It bounds the memory of a sweep. */
-const entriesPerScan = 100_000;
+export const entriesPerScan = 100_000;
 
 const { runs, workflowruns, persistentworkspaces, ...otherKinds } = kindRecords;
 
@@ -34,7 +34,7 @@ const { runs, workflowruns, persistentworkspaces, ...otherKinds } = kindRecords;
  * records its result. They are written to the new holder before the old holder is deleted. So a reference that was in no
  * WorkflowRun before the Runs were listed, and in no listed Run, is either in a WorkflowRun afterwards or does not exist.
  */
-const scanOrder: readonly KindRecord[] = [workflowruns, runs, workflowruns, ...Object.values(otherKinds)];
+export const scanOrder: readonly KindRecord[] = [workflowruns, runs, workflowruns, ...Object.values(otherKinds)];
 
 /**
  * Removes the store entries that are not among the `storedReferences` of any object, in the cluster or in the archive. The sweep
@@ -104,7 +104,7 @@ async function* notInArchive(
   }
 }
 
-async function* chunks(entries: Entries, size: number): AsyncGenerator<string[]> {
+export async function* chunks(entries: Entries, size: number): AsyncGenerator<string[]> {
   const chunk: string[] = [];
   for await (const entry of entries) if (chunk.push(entry) === size) yield chunk.splice(0);
   if (chunk.length > 0) yield chunk;
@@ -147,19 +147,26 @@ export async function sweepSavedWorkspaces(
 }
 
 async function* referencesIn(
+  deps: Pick<SweepDeps, "client" | "namespace">,
+  kind: KindRecord,
+  signal: AbortSignal,
+): AsyncGenerator<StoredReferences> {
+  if (kind.storedReferences === "none") return;
+  for await (const object of objectsOf(deps, kind, signal)) yield kind.storedReferences(object);
+}
+
+/** Yields the complete objects of a kind, unless the kind refers to no stored data. */
+export async function* objectsOf(
   { client, namespace }: Pick<SweepDeps, "client" | "namespace">,
   { resource, storedReferences }: KindRecord,
   signal: AbortSignal,
-): AsyncGenerator<StoredReferences> {
+): AsyncGenerator<KubeObject> {
   if (storedReferences === "none") return;
   const isWorkflowRun = resource === workflowruns.resource;
   // Large runs are loaded one at a time, which bounds the memory of a sweep.
   const lister = isWorkflowRun ? createSummaryClient(client.transport) : client;
   for await (const listed of pages(lister, resource, { namespace, signal })) {
-    const object = isWorkflowRun
-      ? await loadJobDetails(client.of(controllerRevisions), listed as WorkflowRun, signal)
-      : listed;
-    yield storedReferences(object);
+    yield isWorkflowRun ? await loadJobDetails(client.of(controllerRevisions), listed as WorkflowRun, signal) : listed;
   }
 }
 

@@ -1,9 +1,11 @@
+import { secondsPerDay } from "#api/artifact-retention.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { deadlineOf, silenceMs } from "#api/runs.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { collectArtifacts } from "#runtime/artifacts/collect.ts";
+import type { Retention } from "#runtime/artifacts/retention.ts";
 import { ArtifactInputError, stageInputs } from "#runtime/artifacts/stage.ts";
 import { withStallTimeout } from "#runtime/artifacts/stall-timeout.ts";
 import { revealing } from "#runtime/outputs/revealing.ts";
@@ -26,7 +28,7 @@ export function withStore<T>(
   until?: number,
 ): Promise<T> {
   const work = () => pools.transfer.run((hold) => transfer(stallGuarded(deps, run, signal, hold)), signal);
-  return whileStoreIsDown(deps, run, signal, work, until);
+  return whileStoreIsDown({ deps, pools }, run, signal, work, until);
 }
 
 /** Stages the Run's artifact inputs. If the store is down, it retries until the Run times out. */
@@ -114,6 +116,7 @@ export async function upload(
     runUid: run.metadata.uid,
     runtime: deps.self.runtime,
     limits: deps.artifactLimits,
+    retention: retentionFor(run, deps),
     stored: new Map<string, ArtifactRef>(),
     reveals: revealing(secrets),
     now: () => deps.clock.now(),
@@ -121,7 +124,7 @@ export async function upload(
   };
   try {
     const refs = await whileStoreIsDown(
-      deps,
+      { deps, pools },
       run,
       signal,
       () =>
@@ -150,6 +153,15 @@ export async function upload(
   }
 }
 
+function retentionFor({ spec }: Run, { artifactRetentionMs }: AgentDeps): Retention {
+  const days = spec.mode?.task?.retentionDays;
+  const ofRuntime = artifactRetentionMs && Math.ceil(artifactRetentionMs / 1000);
+  return {
+    defaultSeconds: days === undefined ? ofRuntime : days * secondsPerDay,
+    isAdjustable: ofRuntime !== undefined,
+  };
+}
+
 /**
  * The minimum time before giving up on a stalled store, in milliseconds, so that even a Run that has timed out can store its
  * result.
@@ -169,13 +181,24 @@ function stallGuarded(
 }
 
 function whileStoreIsDown<T>(
-  deps: AgentDeps,
+  { deps, pools }: AttemptDeps,
   run: Run,
   signal: AbortSignal,
   work: () => Promise<T>,
   until = deadlineOf(run) ?? deps.clock.now() + storeTimeoutMs,
 ): Promise<T> {
-  return retryTransient(work, {
+  async function withSpace(): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof StoreUnavailableError && error.isFull) || pools.reclaim === undefined) throw error;
+      await pools.reclaim(signal);
+      if (signal.aborted) throw error;
+      // The sweep of another agent may have freed space, even if this one found nothing.
+      return work();
+    }
+  }
+  return retryTransient(withSpace, {
     clock: deps.clock,
     random: deps.random,
     signal,

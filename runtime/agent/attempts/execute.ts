@@ -1,5 +1,6 @@
 import { constants } from "node:os";
 import { posix } from "node:path";
+import { retentionDirectory } from "#api/artifact-retention.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { limitAmounts } from "#api/limits.ts";
 import { podContainers } from "#api/pod-layout.ts";
@@ -57,6 +58,7 @@ export function executeRequest(
     platformEnv: {
       KRUNTIME_OUTPUTS: layout.outputs,
       KRUNTIME_ARTIFACTS_DIR: layout.artifacts,
+      ...(deps.artifactRetentionMs && { KRUNTIME_RETENTION_DIR: `${layout.artifacts}/${retentionDirectory}` }),
       KRUNTIME_RUN_NAME: run.metadata.name,
       KRUNTIME_NAMESPACE: deps.self.namespace,
       ...(identity && { KRUNTIME_IDENTITY_DIR: layout.identity }),

@@ -8,6 +8,7 @@ import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
 import type { CacheStore } from "#stores/port.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { type SweepDeps, sweepArtifacts, sweepSavedWorkspaces } from "../artifacts/artifact-sweep.ts";
+import { sweepExpiredArtifacts } from "../artifacts/expiry-sweep.ts";
 import type { CacheKeeper } from "../caches/cache-keeper.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";
 
@@ -29,13 +30,16 @@ const spread = 1 / 12;
 /** A live agent's upload never takes a day. */
 const abandonedMs = 86_400_000;
 
+/** Covers the time until a Retry is stored, and the difference between the clocks of the agent and the controller. */
+const maxExpiryMarginMs = 900_000;
+
 /** The name of the Lease that records when a Runtime's artifacts were last swept. */
 export const sweepLease = (runtime: string): string => `runtime-${runtime}-sweep`;
 
 /**
  * Sweeps the artifacts of this agent's Runtime periodically, until `signal` is aborted. The agent that writes the Lease sweeps,
  * and no other agent sweeps until the Lease expires. The Lease is not renewed during a sweep. Concurrent sweeps are harmless,
- * because each removes only unreferenced artifacts, so clock skew is harmless too.
+ * because each removes only artifacts that nothing needs.
  */
 export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promise<void> {
   const { clock, random, logger, intervalMs } = deps;
@@ -47,12 +51,7 @@ export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promis
     try {
       const turn = await takeTurn(deps, signal);
       if (turn === "mine") {
-        const removed = await sweepArtifacts(deps, intervalMs, signal);
-        if (removed > 0) logger.info("removed unreferenced artifacts", { runs: removed });
-        await deps.keeper?.sweep(signal);
-        await deps.caches?.sweep();
-        if (deps.savedWorkspaces) await sweepSavedWorkspaces(deps, deps.savedWorkspaces, intervalMs, signal);
-        await deps.store.abandonUploads?.(clock.now() - abandonedMs);
+        await sweep(deps, signal);
       } else {
         waitMs = turn.dueInMs;
       }
@@ -60,6 +59,41 @@ export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promis
       if (!signal.aborted) logger.warn("could not sweep artifacts; retrying in the next sweep", { error });
     }
   }
+}
+
+/** Sweeps without waiting for the Lease, because the store is full. All other checks and minimum ages apply. */
+export async function sweepFullStore(deps: SweeperDeps, signal: AbortSignal): Promise<void> {
+  try {
+    deps.logger.info("sweeping now, because the artifact store is full");
+    if (await maySweep(deps, signal)) await sweep(deps, signal);
+  } catch (error) {
+    if (!signal.aborted) deps.logger.warn("could not sweep the full artifact store", { error });
+  }
+}
+
+async function sweep(deps: SweeperDeps, signal: AbortSignal): Promise<void> {
+  const { clock, logger, intervalMs } = deps;
+  const removed = await sweepArtifacts(deps, intervalMs, signal);
+  if (removed > 0) logger.info("removed unreferenced artifacts", { runs: removed });
+  await deps.keeper?.sweep(signal);
+  await deps.caches?.sweep();
+  if (deps.savedWorkspaces) await sweepSavedWorkspaces(deps, deps.savedWorkspaces, intervalMs, signal);
+  await deps.store.abandonUploads?.(clock.now() - abandonedMs);
+  const expired = await sweepExpiredArtifacts(deps, Math.min(intervalMs, maxExpiryMarginMs), signal);
+  if (expired > 0) logger.info("removed expired and deleted artifacts", { artifacts: expired });
+}
+
+async function maySweep(deps: SweeperDeps, signal: AbortSignal): Promise<boolean> {
+  const { client, clock, namespace, runtime, intervalMs } = deps;
+  // A Pod that was restored from a backup has the UID of its original cluster, but would find none of that cluster's Runs.
+  const live = await orNothing(client.of(runtimes).get({ namespace, name: runtime.name }, signal));
+  if (live?.metadata.uid !== runtime.uid) {
+    deps.logger.info("not sweeping artifacts, because the Runtime that created this Pod does not exist");
+    return false;
+  }
+  // A restore can create a Runtime before the Functions and snapshots that refer to its store.
+  const ageMs = clock.now() - (parseTime(live.metadata.creationTimestamp) ?? 0);
+  return !live.metadata.labels?.[labels.restoreName] || ageMs >= intervalMs;
 }
 
 /** Writes the Lease if it has expired. */
@@ -74,15 +108,7 @@ async function takeTurn(deps: SweeperDeps, signal: AbortSignal): Promise<"mine" 
   const dueInMs = last === undefined ? 0 : last + intervalMs - clock.now();
   // Ignore a Lease from an earlier Runtime with the same name, or from a clock that was far ahead.
   if (dueInMs > 0 && dueInMs <= intervalMs && isOf(lease, runtime.uid)) return { dueInMs };
-  // A Pod that was restored from a backup has the UID of its original cluster, but would find none of that cluster's Runs.
-  const live = await orNothing(client.of(runtimes).get({ namespace, name: runtime.name }, signal));
-  if (live?.metadata.uid !== runtime.uid) {
-    deps.logger.info("not sweeping artifacts, because the Runtime that created this Pod does not exist");
-    return { dueInMs: intervalMs };
-  }
-  // A restore can create a Runtime before the Functions and snapshots that refer to its store.
-  const ageMs = clock.now() - (parseTime(live.metadata.creationTimestamp) ?? 0);
-  if (live.metadata.labels?.[labels.restoreName] && ageMs < intervalMs) return { dueInMs: intervalMs };
+  if (!(await maySweep(deps, signal))) return { dueInMs: intervalMs };
   try {
     const mine = leaseOf(deps);
     if (lease === undefined) await api.create(mine);

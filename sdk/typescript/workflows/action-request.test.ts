@@ -121,6 +121,7 @@ const wanted: Record<(typeof actionFailureReasons)[number], [string, number]> = 
   WorkflowNotCompleted: ["FailedPrecondition", 409],
   CannotContinueJob: ["FailedPrecondition", 409],
   ArtifactMissing: ["FailedPrecondition", 409],
+  ArtifactExpired: ["FailedPrecondition", 409],
   NameCollision: ["FailedPrecondition", 409],
   ChildRefused: ["FailedPrecondition", 409],
   WorkflowNotFound: ["NotFound", 404],

@@ -35,6 +35,7 @@ const codes: Readonly<Record<ActionFailureReason, ActionErrorCode>> = {
   CannotSkipJob: "FailedPrecondition",
   CannotContinueJob: "FailedPrecondition",
   ArtifactMissing: "FailedPrecondition",
+  ArtifactExpired: "FailedPrecondition",
   NameCollision: "FailedPrecondition",
   ChildRefused: "FailedPrecondition",
   NothingToResume: "InvalidArgument",

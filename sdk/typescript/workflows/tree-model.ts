@@ -1,3 +1,4 @@
+import { type ArtifactLifetime, type ArtifactState, artifactState, ownLifetimeOf } from "#api/artifact-expiry.ts";
 import { isInQueue, queuedMsOf, runningMsOf, shownPhase } from "#api/job-times.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run, RunPhase, RunStatus } from "#api/kinds/run.ts";
@@ -17,6 +18,8 @@ import { parseTime } from "#util/time.ts";
 import { cut, printable } from "../text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "./used-runs.ts";
 
+export type ShownArtifact = ArtifactRef & { readonly state: ArtifactState };
+
 /** One line of the displayed tree, with its children: a WorkflowRun, a job, a step or a standalone Run. */
 export interface TreeNode {
   readonly name: string;
@@ -28,7 +31,7 @@ export interface TreeNode {
   /** Explains the node's phase. Line breaks are preserved. */
   readonly message: string | undefined;
   readonly outputs: readonly (readonly [name: string, value: string])[];
-  readonly artifacts: readonly ArtifactRef[];
+  readonly artifacts: readonly ShownArtifact[];
   readonly children: readonly TreeNode[];
   /** True for a job whose children are the instances of its matrix. */
   readonly isMatrix?: true;
@@ -59,7 +62,7 @@ export function treeOf(run: WorkflowRun, now: number, order?: readonly string[],
     message: whyOf(status ?? {}, status?.phase ?? "Pending") ?? whyOf(lackOf(run) ?? {}, ""),
     outputs: sorted(status?.outputs),
     artifacts: [],
-    children: jobNodes(run, { now, used, level: 1 }, order),
+    children: jobNodes(run, { now, used, level: 1, lifetime: ownLifetimeOf(run) }, order),
   };
 }
 
@@ -68,7 +71,13 @@ interface Branch {
   readonly used: UsedRuns;
   /** The nesting depth of this run. */
   readonly level: number;
+  readonly lifetime: ArtifactLifetime;
 }
+
+const withState = (ref: ArtifactRef, lifetime: ArtifactLifetime, now: number): ShownArtifact => ({
+  ...ref,
+  state: artifactState(ref, lifetime, now),
+});
 
 function jobNodes({ status }: WorkflowRun, branch: Branch, order?: readonly string[]): TreeNode[] {
   const all = status?.jobs ?? {};
@@ -116,7 +125,7 @@ export function runNode(run: Run, now: number): TreeNode {
     remarks: [...attemptOf(status), ...(exitCode === undefined || exitCode === 0 ? [] : [`exit code ${exitCode}`])],
     message: whyOf(status, phase),
     outputs: sorted(status.outputs),
-    artifacts: status.artifactRefs ?? [],
+    artifacts: (status.artifactRefs ?? []).map((ref) => withState(ref, ownLifetimeOf(run), now)),
     children: [],
   };
 }
@@ -138,7 +147,7 @@ function jobNode(id: string, job: JobStatus, branch: Branch): TreeNode {
     ],
     message: whyOf(job, job.phase) ?? (child && whyOf(lackOf(child) ?? {}, "")),
     outputs: sorted(job.outputs),
-    artifacts: sorted(job.artifacts).map(([, ref]) => ref),
+    artifacts: sorted(job.artifacts).map(([, ref]) => withState(ref, branch.lifetime, now)),
     children: [
       ...(job.steps ?? []).map((step) => stepNode(job, step, now)),
       ...(child === undefined ? [] : jobNodes(child, { ...branch, level: level + 1 })),

@@ -1,10 +1,9 @@
-import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { formatDuration } from "#util/duration.ts";
 import { cut, type Paint, paint, printable, size } from "../text.ts";
 import { condensed, withFoldedMatrices, withoutRepeatedMessages } from "./tree-brevity.ts";
-import { runNode, type TreeNode, treeOf } from "./tree-model.ts";
+import { runNode, type ShownArtifact, type TreeNode, treeOf } from "./tree-model.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
 export interface TreeOptions {
@@ -95,8 +94,9 @@ function durationOf({ durationMs }: TreeNode): string[] {
   return [formatDuration(durationMs < 1000 ? Math.round(durationMs) : Math.round(durationMs / 100) * 100)];
 }
 
-function artifactText({ name, type, sizeBytes, digest }: ArtifactRef): string {
-  return `${printable(name)}${type === "Directory" ? "/" : ""}  ${size(sizeBytes)}  ${digest}`;
+function artifactText({ name, type, sizeBytes, digest, state }: ShownArtifact): string {
+  const content = state === "Available" ? digest : state.toLowerCase();
+  return `${printable(name)}${type === "Directory" ? "/" : ""}  ${size(sizeBytes)}  ${content}`;
 }
 
 function line(before: string, text: string, style: Paint, { color = false, width }: TreeOptions): string {

@@ -54,6 +54,7 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
     changedInputs: [input],
     outputsUseChangedInputs,
     neededArtifacts,
+    reusedArtifacts,
     partialJobs,
     ignoreCleanup,
     addedBytes,
@@ -61,10 +62,22 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
   }) {
     if (!(jobIds[0] || (input && outputsUseChangedInputs))) return "NothingToRetry";
     if (!neededArtifacts.every(isAvailable)) return "ArtifactMissing";
+    if (reusedArtifacts.some(({ state }) => state !== "Available")) return "ArtifactExpired";
     if (!partialJobs.every((job) => canContinue(job, ignoreCleanup))) return "CannotContinueJob";
     return input !== undefined && addedBytes > 0 && addedBytes > freeBytes && "InvalidInputs";
   },
-  SKIP_PLANNED({ parent, phase, hasJobs, hasWorkflow, selected, gates, outputs, freeBytes, neededArtifacts }) {
+  SKIP_PLANNED({
+    parent,
+    phase,
+    hasJobs,
+    hasWorkflow,
+    selected,
+    gates,
+    outputs,
+    freeBytes,
+    neededArtifacts,
+    reusedArtifacts,
+  }) {
     if (parent) return "NothingToSkip";
     if (!terminal.includes(phase)) return "WorkflowNotCompleted";
     if (!(hasJobs && hasWorkflow && selected[0])) return "NothingToSkip";
@@ -76,7 +89,8 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
       return "CannotSkipJob";
     const fits = outputs.characters <= outputs.maxCharacters && outputs.bytes <= freeBytes;
     if (!fits || !jsonEqual(outputs.names, selected[0].declaredOutputs)) return "InvalidOutputParameters";
-    return !neededArtifacts.every(isAvailable) && "ArtifactMissing";
+    if (!neededArtifacts.every(isAvailable)) return "ArtifactMissing";
+    return reusedArtifacts.some(({ state }) => state !== "Available") && "ArtifactExpired";
   },
   RUN_RECREATED: () => undefined,
   RUN_REFUSED: () => "ChildRefused",

@@ -43,6 +43,8 @@ export const rerun = {
   changedInputs: [],
   outputsUseChangedInputs: false,
   neededArtifacts: [],
+  reusedArtifacts: [],
+  repeatCommand: "",
   partialJobs: [],
   ignoreCleanup: false,
   addedBytes: 10,
@@ -59,6 +61,11 @@ export const artifact = {
   produced: 0,
   deleted: 0,
 };
+export const reused = { name: "dist", state: "Expired", consumer: "use", producer: "make" } as const;
+const reuses = (["Available", "Expired", "Deleted"] as const).map((state) => ({
+  reusedArtifacts: [{ ...reused, state }],
+  repeatCommand: "krt workflow retry ci --job make",
+}));
 export const partialJob = { id: "a", callers: [], hasChangedInputs: false, isWholeMatrixReopened: false };
 export const stepFacts = { hasServices: false, isGithubJob: false, attemptUse: { isUsedLater: false } };
 const steps = { ...stepFacts, workspace: { mode: "RuntimePodLocal", phase: "Bound" } } as const;
@@ -103,6 +110,8 @@ export const skip = {
   selected: [selectedJob("use", "make")],
   gates: [],
   neededArtifacts: [],
+  reusedArtifacts: [],
+  repeatCommand: "",
   outputs: { names: [], characters: 0, maxCharacters: 65_536, bytes: 2 },
   freeBytes: 100,
 } as const;
@@ -180,6 +189,7 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     ...partialJobs.map((job) => ({ ...rerun, partialJobs: [job] })),
     ...partialJobs.map((job) => ({ ...rerun, partialJobs: [job], ignoreCleanup: true })),
     { ...rerun, neededArtifacts: [artifact], partialJobs },
+    ...reuses.map((facts) => ({ ...rerun, ...facts })),
     { ...changed, freeBytes: 9, partialJobs },
     changed,
     { ...changed, jobIds: [] },
@@ -209,6 +219,7 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     { ...declaring, freeBytes: 9 },
     { ...skip, outputs: oneOutput, neededArtifacts: [artifact] },
     { ...skip, neededArtifacts: [artifact] },
+    ...reuses.map((facts) => ({ ...skip, ...facts })),
   ],
   RUN_RECREATED: [{ type: "RUN_RECREATED", ...about, uid: "u" }],
   RUN_REFUSED: [{ type: "RUN_REFUSED", message, now }],

@@ -7,6 +7,8 @@ import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workfl
 import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import type { Skip } from "#machines/workflow-action/skip-rules.ts";
+import { timestamp } from "#util/time.ts";
+import { artifact as storedArtifact } from "../samples/samples.ts";
 import {
   afterRepeat,
   artifact,
@@ -18,6 +20,7 @@ import {
   rerun,
   resume,
   retry,
+  reused,
   selectedJob,
   skip,
   stepFacts,
@@ -94,6 +97,17 @@ const badSelector = '"job" is not a valid selector term: use FIELD=VALUE or FIEL
 const badInput = 'spec.retry.inputs.zone: Workflow "ci" has no input "zone". Available inputs: region.';
 /** Outputs that fill the status. */
 const large = Object.fromEntries(Array.from({ length: 50 }, (_, n) => [`o${n}`, "é".repeat(8000)]));
+
+const withExpired = (others: WorkflowRunStatus["jobs"]): WorkflowRunStatus => ({
+  ...failed,
+  completionTime: timestamp(now - 1000),
+  // A run from the archive needs no Runs for its artifacts.
+  restoredFrom: { uid: "old", originalUid: "old" },
+  jobs: { ...others, make: { ...done, artifacts: { dist: { ...storedArtifact("dist", "r"), retentionSeconds: 1 } } } },
+});
+const repeatCommand = "krt workflow retry ci --job make";
+const expiredFacts = { neededArtifacts: [{ ...artifact, produced: 1 }], reusedArtifacts: [reused], repeatCommand };
+const expiredArtifact = `job "use" needs artifact "dist" from job "make", but the artifact has expired; to produce it again, run: ${repeatCommand}`;
 
 /** A Skip in a run in which every job has failed. */
 function skipping(facts: Partial<Skip>, rejection?: string, outputParameters = {}): RequestCase {
@@ -340,6 +354,23 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     spec: { action: "Retry" },
     reports: [retry, { ...rerun, jobIds: ["use"], neededArtifacts: [artifact] }],
     rejection: missingArtifact,
+  },
+  "a Retry with an expired artifact": {
+    status: withExpired({ a: done, use: { phase: "Failed" } }),
+    spec: { action: "Retry" },
+    reports: [retry, { ...rerun, jobIds: ["use"], ...expiredFacts }],
+    rejection: expiredArtifact,
+  },
+  "a Skip with an expired artifact": {
+    ...skipping({ selector: "job=a", selected: [selectedJob("a")], ...expiredFacts }, expiredArtifact),
+    status: withExpired({ a: { phase: "Failed" }, use: { phase: "Skipped", reason: "NeedsNotSucceeded" } }),
+    workflow: {
+      jobs: {
+        ...workflow.jobs,
+        a: { "runs-on": "bash", steps: [{ run: "true" }] },
+        use: { ...workflow.jobs?.use, needs: ["a", "make"] },
+      },
+    },
   },
   "a Retry from the failed step without a workspace": fromFailedStep("its workspace no longer exists", {}),
   "a Retry from the failed step with another input": {

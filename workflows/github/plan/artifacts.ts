@@ -2,8 +2,8 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunArtifactInput } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { type ArtifactQuery, mayMatch } from "../../artifact-uses.ts";
 import { type StoreOwner, unreadable } from "../../artifacts.ts";
-import { fitsPattern } from "../../references.ts";
 import { maxDownloads } from "../../run-size.ts";
 import type { AvailableArtifact } from "../../runner-protocol.ts";
 
@@ -17,20 +17,6 @@ export function artifactsOf(jobs: Iterable<JobStatus>): ArtifactRef[] {
   return [...byName.values()];
 }
 
-/** The inputs of `actions/download-artifact`, as far as they are known before the step starts. */
-export interface ArtifactQuery {
-  readonly name?: string | undefined;
-  readonly pattern?: string | undefined;
-}
-
-/** Returns a superset of the artifacts that a query selects. The action makes the exact selection. */
-function matching(artifacts: readonly ArtifactRef[], { name, pattern }: ArtifactQuery): readonly ArtifactRef[] {
-  if (name) return artifacts.filter((ref) => ref.name === name);
-  if (!pattern || /[!(\\]/.test(pattern)) return artifacts;
-  const widened = pattern.replace(/[{[].*[}\]]/s, "*");
-  return artifacts.filter((ref) => fitsPattern(ref.name, widened));
-}
-
 export type StagedArtifacts =
   | { readonly ok: true; readonly available: AvailableArtifact[]; readonly inputs: RunArtifactInput[] }
   | { readonly ok: false; readonly reason: "ArtifactStoreMismatch"; readonly message: string };
@@ -41,7 +27,8 @@ export function stageArtifacts(
   query: ArtifactQuery | undefined,
   runtime: StoreOwner,
 ): StagedArtifacts {
-  const wanted = matching(artifacts, { name: query?.name?.trim(), pattern: query?.pattern?.trim() });
+  const trimmed = { name: query?.name?.trim(), pattern: query?.pattern?.trim() };
+  const wanted = artifacts.filter(({ name }) => mayMatch(name, trimmed));
   for (const ref of query === undefined ? [] : wanted) {
     const why = unreadable(ref, runtime);
     if (why !== undefined)

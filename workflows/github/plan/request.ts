@@ -3,6 +3,7 @@
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { isObject } from "#util/json.ts";
 import { clip } from "#util/text.ts";
+import type { ArtifactQuery } from "../../artifact-uses.ts";
 import { builtinInfo } from "../../built-in-actions.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import type { JobForm } from "../../plain/github-forms.ts";
@@ -12,7 +13,6 @@ import type { GithubStep, Json, JsonObject, Mapping, StepRequest, StepTask } fro
 import { outcomeOf, resultOf } from "../../values.ts";
 import { minutes } from "../../written-values.ts";
 import { type EvaluationScope, wholeExpression } from "../expression.ts";
-import type { ArtifactQuery } from "./artifacts.ts";
 import { evaluateEarly } from "./early.ts";
 import { placementOf } from "./placement.ts";
 import { writtenValues } from "./provenance.ts";

@@ -496,6 +496,11 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 64
+                    artifactRetention:
+                      description: How long new artifacts are kept after their run has finished, in hours, minutes or seconds, such as `168h`. Steps can override it with `retention-days`. By default, artifacts are kept as long as their run, and the `retention-days` input of `actions/upload-artifact` is ignored.
+                      type: string
+                      pattern: ^[1-9][0-9]{0,4}[hms]$
+                      maxLength: 6
                     maxArtifactBytes:
                       description: Maximum number of bytes in one artifact, up to 128 GiB. A directory is measured compressed. The artifacts of one Run, and an unpacked directory, can have twice this size or 10 GiB, whichever is more. Defaults to 4 GiB.
                       type: integer

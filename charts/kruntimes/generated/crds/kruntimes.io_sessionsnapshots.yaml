@@ -190,6 +190,11 @@ spec:
                       description: Time at which the artifact was stored.
                       type: string
                       format: date-time
+                    retentionSeconds:
+                      description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                      type: integer
+                      format: int64
+                      minimum: 1
                 ttlSeconds:
                   description: Number of seconds after its creation before the snapshot is deleted. If not set, it is kept.
                   type: integer

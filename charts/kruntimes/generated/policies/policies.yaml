@@ -797,3 +797,48 @@ spec:
   policyName: KRUNTIMES_NAME-runtimes-service-account
   validationActions:
     - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: KRUNTIMES_NAME-artifact-deletion
+  annotations:
+    kruntimes.io/description: Only a user who can delete a run can delete its artifacts, and only after the run has finished.
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - kruntimes.io
+        apiVersions:
+          - v1alpha1
+        operations:
+          - UPDATE
+        resources:
+          - runs
+          - workflowruns
+  matchConditions:
+    - name: changes-the-mark
+      expression: "(has(object.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in object.metadata.annotations ? object.metadata.annotations['kruntimes.io/artifacts-deleted'] : '') != (has(oldObject.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in oldObject.metadata.annotations ? oldObject.metadata.annotations['kruntimes.io/artifacts-deleted'] : '')"
+  variables:
+    - name: mayDelete
+      expression: authorizer.group('kruntimes.io').resource(request.resource.resource).namespace(request.namespace).name(request.name).check('delete').allowed()
+  validations:
+    - expression: variables.mayDelete
+      messageExpression: "'deleting artifacts requires permission to delete ' + request.resource.resource"
+      reason: Forbidden
+    - expression: "has(oldObject.status) && has(oldObject.status.completionTime) && (has(object.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in object.metadata.annotations ? object.metadata.annotations['kruntimes.io/artifacts-deleted'] : '') == oldObject.status.completionTime"
+      messageExpression: "'the annotation kruntimes.io/artifacts-deleted must be the status.completionTime of a finished run, and cannot be removed; use krt artifact delete'"
+      reason: Forbidden
+    - expression: "!(has(oldObject.metadata.ownerReferences) ? oldObject.metadata.ownerReferences : []).exists(o, has(o.controller) && o.controller && o.kind == 'WorkflowRun')"
+      messageExpression: "'this object is part of a WorkflowRun; delete the artifacts of that run instead'"
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: KRUNTIMES_NAME-artifact-deletion
+spec:
+  policyName: KRUNTIMES_NAME-artifact-deletion
+  validationActions:
+    - Deny

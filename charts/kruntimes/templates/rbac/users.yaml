@@ -44,7 +44,7 @@ rules:
     resources: [{{ include "kruntimes.resources" . }}]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [archive.kruntimes.io]
-    resources: [archivedworkflowruns]
+    resources: [archivedworkflowruns, archivedworkflowruns/artifacts]
     verbs: [delete]
   # To call functions.
   - apiGroups: [kruntimes.io]

@@ -92,3 +92,18 @@ test.each([
   job.artifacts = [...job.artifacts, { name: "extra" }];
   await expect(job.uses("actions/download-artifact@v4", inputs)).rejects.toThrow(message);
 });
+
+test("retention-days is passed to the agent, or gets a warning if the Runtime has not opted in", async () => {
+  const inputs = { path: "file", "retention-days": "5" };
+  const stored = temporaryDirectory();
+  const job = new TestJob({ KRUNTIME_ARTIFACTS_DIR: stored, KRUNTIME_RETENTION_DIR: `${stored}/days` }).write({
+    file: "",
+  });
+  expect((await job.uses(upload, inputs)).warnings).toEqual([]);
+  expect(shell(stored, "cat days/artifact")).toBe("5");
+  await job.uses(upload, { ...inputs, "retention-days": "0" });
+  expect(shell(stored, listFiles)).toBe("artifact/file");
+  await expect(job.uses(upload, { ...inputs, "retention-days": "1.5" })).rejects.toThrow("must be a whole number");
+  const { warnings } = await uploader().job.uses(upload, { ...inputs, path: "docs" });
+  expect(warnings).toEqual([expect.stringContaining("artifactRetention")]);
+});

@@ -1,7 +1,9 @@
 /** `actions/download-artifact`. Before the step starts, the agent stages the artifacts of the workflow run that might match. */
+
 import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { minimatch } from "minimatch";
+import { retentionDirectory } from "#api/artifact-retention.ts";
 import type { AvailableArtifact } from "../../../runner-protocol.ts";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
@@ -43,7 +45,7 @@ function rejectOtherRuns(context: BuiltInContext): void {
 function availableArtifacts(context: BuiltInContext): AvailableArtifact[] {
   const { KRUNTIME_ARTIFACTS_DIR: pending } = context.env();
   const own = pending ? namesIn(pending).map((name) => ({ name, path: join(pending, name) })) : [];
-  return [...context.artifacts, ...own];
+  return [...context.artifacts, ...own.filter(({ name }) => name !== retentionDirectory)];
 }
 
 function selectNames(context: BuiltInContext, names: readonly string[]): readonly string[] {

@@ -1,6 +1,8 @@
 /** `actions/upload-artifact`. The agent stores each directory in `KRUNTIME_ARTIFACTS_DIR` when the step ends. */
+
 import { copyFileSync, existsSync, mkdirSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
+import { maxRetentionDays } from "#api/artifact-retention.ts";
 import { checkArtifactName } from "#api/paths.ts";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { parsePatterns, searchRoots } from "../../runner/glob-patterns.ts";
@@ -29,6 +31,7 @@ export const uploadArtifact: BuiltInAction = {
     }
     const name = artifactName(context, files);
     const target = prepareTarget(context, name);
+    setRetention(context, name);
     const root = rootOf(searchRoots(parsePatterns(patterns, context.directories)));
     for (const file of files) {
       const copy = join(target, relative(root, file));
@@ -71,6 +74,29 @@ function prepareTarget(context: BuiltInContext, name: string): string {
   mkdirSync(dirname(marker), { recursive: true });
   writeFileSync(marker, "");
   return target;
+}
+
+/** The agent offers the directory only if the Runtime has opted in, so that an upgrade makes no existing workflow lose artifacts. */
+function setRetention(context: BuiltInContext, name: string): void {
+  const { KRUNTIME_RETENTION_DIR: directory } = context.env();
+  const text = context.input("retention-days");
+  const days = Number(text);
+  if (!directory) {
+    if (days !== 0)
+      context.warning(
+        '"retention-days" is ignored, because the Runtime does not set spec.artifactStore.artifactRetention',
+      );
+    return;
+  }
+  if (!Number.isInteger(days) || days < 0 || days > maxRetentionDays)
+    throw new StepError(
+      `the input "retention-days" must be a whole number from 0 to ${maxRetentionDays}, not "${text}".`,
+    );
+  rmSync(join(directory, name), { force: true });
+  // As on GitHub, 0 selects the default.
+  if (days === 0) return;
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(join(directory, name), String(days));
 }
 
 /** As on GitHub, paths in the artifact start from the directory that all patterns have in common before their first wildcard. */

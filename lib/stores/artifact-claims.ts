@@ -1,0 +1,73 @@
+/** Decides which stored artifacts may be removed while their runs still exist. */
+import { type ArtifactLifetime, artifactState, callerOf, jobArtifacts } from "#api/artifact-expiry.ts";
+import { type KindRecord, kindRecords } from "#api/kind-records.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { Run } from "#api/kinds/run.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { parseTime } from "#util/time.ts";
+import { targetOf } from "./location.ts";
+
+/** Returns the artifacts that an object has stored, as opposed to those that it uses. */
+export function ownArtifacts(kind: KindRecord, object: KubeObject): readonly ArtifactRef[] {
+  if (kind === kindRecords.runs) return (object as Run).status?.artifactRefs ?? [];
+  return kind === kindRecords.workflowruns ? jobArtifacts(object as WorkflowRun) : [];
+}
+
+/**
+ * Collects what objects declare about the artifacts in some store entries. An artifact may be removed only if an object has
+ * released it and no object holds it. The key of an artifact is `ENTRY/NAME`.
+ */
+export class ArtifactClaims {
+  readonly released = new Set<string>();
+  readonly held = new Set<string>();
+  readonly #entries: ReadonlySet<string>;
+  readonly #cutoff: number;
+
+  /** @param cutoff only what had expired at this time is released, so that a Retry that was accepted before it is visible now */
+  constructor(entries: Iterable<string>, cutoff: number) {
+    this.#entries = new Set(entries);
+    this.#cutoff = cutoff;
+  }
+
+  /** @param lifetime that of the object's owner, or undefined if the owner is unknown */
+  add(kind: KindRecord, object: KubeObject, lifetime: ArtifactLifetime | undefined): void {
+    const own = new Set<Pick<ArtifactRef, "location">>();
+    for (const ref of ownArtifacts(kind, object)) {
+      own.add(ref);
+      this.#note(ref, this.#isReleased(ref, lifetime) ? this.released : this.held);
+    }
+    // The inputs of a called run or a Batch come from its caller, which holds them for as long as a Retry may need them.
+    const isFinishedJob =
+      callerOf(object) !== undefined && hasFinished(object) && lifetime?.completionTime !== undefined;
+    if (kind.storedReferences === "none" || isFinishedJob) return;
+    for (const ref of kind.storedReferences(object).artifacts ?? []) {
+      if (ref !== undefined && !own.has(ref)) this.#note(ref, this.held);
+    }
+  }
+
+  /** Returns the names of the artifacts that may be removed, by entry. */
+  removable(): Map<string, string[]> {
+    const names = new Map<string, string[]>();
+    for (const key of this.released.difference(this.held)) {
+      const [entry = "", name = ""] = key.split("/");
+      if (this.#entries.has(entry)) names.set(entry, [...(names.get(entry) ?? []), name]);
+    }
+    return names;
+  }
+
+  #isReleased(ref: ArtifactRef, lifetime: ArtifactLifetime | undefined): boolean {
+    if (lifetime?.completionTime === undefined) return false;
+    const { deletedUpTo, ...undeleted } = lifetime;
+    // In the cluster, a deletion names the run's end, and conflicts with a Retry. In the archive, it can race with a Retry.
+    const isSettled = deletedUpTo === lifetime.completionTime || (parseTime(deletedUpTo) ?? 0) <= this.#cutoff;
+    return artifactState(ref, isSettled ? lifetime : undeleted, this.#cutoff) !== "Available";
+  }
+
+  #note(ref: Pick<ArtifactRef, "location">, keys: Set<string>): void {
+    const target = targetOf(ref);
+    if (target !== undefined && this.#entries.has(target.runUid)) keys.add(`${target.runUid}/${target.name}`);
+  }
+}
+
+const hasFinished = (object: KubeObject): boolean => (object as Run).status?.completionTime !== undefined;

@@ -1,0 +1,90 @@
+import { maxReviewedEntries, type ReferenceReview, referenceReviewsPath } from "#api/archive-references.ts";
+import { type ArtifactLifetime, callerOf, lifetimeOf } from "#api/artifact-expiry.ts";
+import type { Run } from "#api/kinds/run.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { maxCallers } from "#kube/artifact-owner.ts";
+import { createSummaryClient } from "#kube/client.ts";
+import { ArtifactClaims } from "#stores/artifact-claims.ts";
+import { timestamp } from "#util/time.ts";
+import { chunks, entriesPerScan, objectsOf, pages, type SweepDeps, scanOrder } from "./artifact-sweep.ts";
+
+/**
+ * Removes the artifacts that have expired or that users have deleted, and leaves the logs of their Runs. Nothing is removed
+ * unless every read that could have found a use of it has succeeded.
+ *
+ * The controller rejects a Retry that needs an artifact from the moment of its expiry, and this sweep waits `marginMs` longer.
+ * A Retry that was accepted has therefore reopened its run before the scan begins, and an unfinished run holds its artifacts.
+ *
+ * @returns the number of artifacts that were removed
+ */
+export async function sweepExpiredArtifacts(deps: SweepDeps, marginMs: number, signal: AbortSignal): Promise<number> {
+  async function* entriesWithArtifacts(): AsyncGenerator<string> {
+    for await (const { runUid, hasArtifacts } of deps.store.list()) if (hasArtifacts) yield runUid;
+  }
+  let removed = 0;
+  for await (const entries of chunks(entriesWithArtifacts(), entriesPerScan)) {
+    const cutoff = deps.clock.now() - marginMs;
+    const claims = new ArtifactClaims(entries, cutoff);
+    await addClusterClaims(deps, claims, signal);
+    // The archive comes last, because a run is archived before it leaves the cluster.
+    if (deps.hasArchive) await addArchiveClaims(deps, claims, { entries, cutoff }, signal);
+    for (const [runUid, names] of claims.removable()) {
+      signal.throwIfAborted();
+      try {
+        await deps.store.deleteArtifacts(runUid, names);
+        removed += names.length;
+      } catch (error) {
+        deps.logger.warn("could not remove expired artifacts; retrying in the next sweep", { runUid, error });
+      }
+    }
+  }
+  return removed;
+}
+
+async function addClusterClaims(deps: SweepDeps, claims: ArtifactClaims, signal: AbortSignal): Promise<void> {
+  const ownerLifetime = await readLifetimes(deps, signal);
+  for (const kind of scanOrder) {
+    for await (const object of objectsOf(deps, kind, signal)) claims.add(kind, object, ownerLifetime(object));
+  }
+}
+
+/** Returns a lookup of the lifetime of an object's owner. An owner that was created or deleted meanwhile is unknown. */
+async function readLifetimes(
+  { client, namespace }: SweepDeps,
+  signal: AbortSignal,
+): Promise<(object: KubeObject) => ArtifactLifetime | undefined> {
+  const known = new Map<string, { callerUid: string | undefined; lifetime: ArtifactLifetime }>();
+  for await (const run of pages(createSummaryClient(client.transport), workflowRuns, { namespace, signal })) {
+    known.set(run.metadata.uid, { callerUid: callerOf(run)?.uid, lifetime: lifetimeOf(run) });
+  }
+  return (object) => {
+    let callerUid = callerOf(object)?.uid;
+    if (callerUid === undefined) return lifetimeOf(object as Run);
+    for (let level = 0; level < maxCallers; level++) {
+      const caller = known.get(callerUid);
+      if (caller?.callerUid === undefined) return caller?.lifetime;
+      callerUid = caller.callerUid;
+    }
+    return undefined;
+  };
+}
+
+async function addArchiveClaims(
+  { client, namespace }: SweepDeps,
+  claims: ArtifactClaims,
+  { entries: all, cutoff }: { readonly entries: readonly string[]; readonly cutoff: number },
+  signal: AbortSignal,
+): Promise<void> {
+  const releasedInCluster = claims.removable();
+  for await (const entries of chunks(all, maxReviewedEntries)) {
+    const released = entries.filter((entry) => releasedInCluster.has(entry));
+    const body: ReferenceReview = { spec: { entries, expiry: { cutoff: timestamp(cutoff), released } } };
+    const path = referenceReviewsPath(namespace);
+    const { status } = await client.transport.request<ReferenceReview>({ method: "POST", path, body, signal });
+    if (status?.artifacts === undefined)
+      throw new Error("the run-extension-api is from an earlier release, and cannot report which artifacts are needed");
+    for (const key of status.artifacts.released) claims.released.add(key);
+    for (const key of status.artifacts.held) claims.held.add(key);
+  }
+}

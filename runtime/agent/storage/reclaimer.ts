@@ -1,0 +1,40 @@
+import { type Clock, sleep } from "#kube/ports.ts";
+
+/** Returns when a sweep that began after the call has ended, or as soon as `signal` is aborted. */
+export type Reclaim = (signal: AbortSignal) => Promise<void>;
+
+/** A store that stays full keeps the agent sweeping for at most a fifth of the time. */
+const restFactor = 4;
+const minRestMs = 1000;
+
+/**
+ * Lets the transfers that find the store full share their sweeps.
+ *
+ * @param sweep must not fail
+ */
+export function createReclaimer(clock: Clock, sweep: () => Promise<void>, life: AbortSignal): Reclaim {
+  let previous = Promise.resolve();
+  let next: Promise<void> | undefined;
+  let restUntil = Number.NEGATIVE_INFINITY;
+
+  async function sweepAfter(earlier: Promise<void>): Promise<void> {
+    await earlier;
+    if (clock.monotonic() < restUntil) await sleep(clock, restUntil - clock.monotonic(), life);
+    next = undefined;
+    if (life.aborted) return;
+    const start = clock.monotonic();
+    await sweep();
+    restUntil = clock.monotonic() + Math.max(minRestMs, restFactor * (clock.monotonic() - start));
+  }
+
+  return async (signal) => {
+    if (signal.aborted) return;
+    next ??= sweepAfter(previous);
+    previous = next;
+    const aborted = Promise.withResolvers<void>();
+    const onAbort = () => aborted.resolve();
+    signal.addEventListener("abort", onAbort);
+    await Promise.race([next, aborted.promise]);
+    signal.removeEventListener("abort", onAbort);
+  };
+}

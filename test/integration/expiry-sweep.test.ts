@@ -1,0 +1,221 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { referenceReviewsPath } from "#api/archive-references.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { annotations, apiVersion, labels } from "#api/labels.ts";
+import { runtimes, workflowRuns } from "#api/resources.ts";
+import { sqliteArchive } from "#archive/sqlite.ts";
+import { reviewReferences } from "#extension-api/archive/references.ts";
+import { MemoryFiles } from "#files/testing/memory-files.ts";
+import { createClient } from "#kube/client.ts";
+import { silentLogger as logger } from "#kube/silent-logger.ts";
+import type { ApiRequest } from "#kube/transport.ts";
+import { sweepExpiredArtifacts } from "#runtime/agent/artifacts/expiry-sweep.ts";
+import { sweepFullStore } from "#runtime/agent/storage/sweeper.ts";
+import { only } from "#stores/streams.ts";
+import { timestamp } from "#util/time.ts";
+import { AgentWorld } from "./support/agent-world.ts";
+
+const namespace = "default";
+const hour = 3_600_000;
+const marginMs = 900_000;
+const { signal } = new AbortController();
+
+let world: AgentWorld;
+let archive: ReturnType<typeof sqliteArchive>;
+beforeEach(() => {
+  world = new AgentWorld();
+  archive = sqliteArchive(":memory:");
+});
+afterEach(() => {
+  world.crash();
+  return archive.close();
+});
+
+async function stored(name: string, retentionSeconds?: number): Promise<ArtifactRef> {
+  const content = await world.store.put({ runUid: "step", name }, only(Buffer.from("x")), { maxBytes: 1 });
+  const createdAt = timestamp(world.clock.now() - 100 * hour);
+  return {
+    name,
+    driver: "Filesystem",
+    type: "File",
+    ...content,
+    createdAt,
+    ...(retentionSeconds && { retentionSeconds }),
+  };
+}
+
+const isKept = async (ref: ArtifactRef) => (await world.store.stat(ref)) !== undefined;
+
+interface RunOptions {
+  /** Absent for an unfinished run. */
+  readonly endedMsAgo?: number;
+  readonly artifacts?: readonly ArtifactRef[];
+  readonly input?: ArtifactRef;
+  readonly caller?: WorkflowRun;
+  readonly deletedMsAgo?: number;
+}
+
+async function workflowRun(name: string, options: RunOptions): Promise<WorkflowRun> {
+  const { endedMsAgo, artifacts = [], input, caller, deletedMsAgo } = options;
+  const ago = (ms: number) => timestamp(world.clock.now() - ms);
+  const api = world.client.of(workflowRuns);
+  const owner = caller && { apiVersion, kind: "WorkflowRun", name: caller.metadata.name, uid: caller.metadata.uid };
+  const created = await api.create({
+    metadata: {
+      name,
+      namespace,
+      ...(owner && { ownerReferences: [{ ...owner, controller: true }] }),
+      ...(deletedMsAgo !== undefined && { annotations: { [annotations.artifactsDeleted]: ago(deletedMsAgo) } }),
+    },
+    spec: { workflowRef: { name: "ci" }, ...(input && { inputs: { data: input } }) },
+  });
+  const jobs: WorkflowRunStatus["jobs"] = {
+    build: { phase: "Succeeded", artifacts: Object.fromEntries(artifacts.map((ref) => [ref.name, ref])) },
+  };
+  const running = await api.update({ ...created, status: { phase: "Running", jobs } }, "status");
+  if (endedMsAgo === undefined) return running;
+  return api.update({ ...running, status: { phase: "Failed", jobs, completionTime: ago(endedMsAgo) } }, "status");
+}
+
+async function archived(name: string, options: RunOptions): Promise<void> {
+  const run = await workflowRun(name, options);
+  await archive.put("namespace-uid", { workflowRun: run, calledRuns: [], runs: [], batches: [], actions: [] });
+  await world.client.of(workflowRuns).delete(run.metadata);
+}
+
+function sweep(review = (body: unknown) => reviewReferences(archive, namespace, body)): Promise<number> {
+  const { transport } = world.client;
+  const request = <T>(each: ApiRequest) =>
+    each.path === referenceReviewsPath(namespace) ? (review(each.body) as Promise<T>) : transport.request<T>(each);
+  const client = createClient({ ...transport, request });
+  const { clock, store } = world;
+  return sweepExpiredArtifacts({ client, clock, store, namespace, logger, hasArchive: true }, marginMs, signal);
+}
+
+const places = [
+  ["in the cluster", workflowRun],
+  ["in the archive", archived],
+] as const;
+
+test.each(places)("a run %s loses only its expired artifacts, and keeps its logs", async (_, create) => {
+  const artifacts = [await stored("short", 3600), await stored("long", 86_400), await stored("unlimited")];
+  const log = { runUid: "step", attempt: 1 };
+  await world.store.logs.put(log, only(Buffer.from("log")), { maxBytes: 3 });
+  await create("ci", { endedMsAgo: 2 * hour, artifacts });
+  expect(await sweep()).toBe(1);
+  expect(await Promise.all(artifacts.map(isKept))).toEqual([false, true, true]);
+  expect(await world.store.logs.open(log)).toMatchObject({ sizeBytes: 3 });
+});
+
+test.each(places)(
+  "a run %s keeps an artifact while a Retry from before its expiry may be in flight",
+  async (_, create) => {
+    await create("ci", { endedMsAgo: hour + marginMs - 1000, artifacts: [await stored("a", 3600)] });
+    expect(await sweep()).toBe(0);
+  },
+);
+
+test.each(places.flatMap((producer) => places.map((user) => [producer[0], user[0], producer[1], user[1]] as const)))(
+  "an expired artifact of a run %s stays while it is the input of a run %s",
+  async (_, __, createProducer, createUser) => {
+    const input = await stored("needed", 1);
+    await createProducer("ci", { endedMsAgo: hour, artifacts: [input, await stored("other", 1)] });
+    await createUser("deploy", { endedMsAgo: hour, input });
+    expect(await sweep()).toBe(1);
+    expect(await isKept(input)).toBe(true);
+  },
+);
+
+test("an expired artifact stays while an unfinished Run has it as an input", async () => {
+  const ref = await stored("a", 1);
+  await workflowRun("ci", { endedMsAgo: hour, artifacts: [ref] });
+  await world.createRun("reader", { artifactInputs: [{ ref, path: "a" }] });
+  expect(await sweep()).toBe(0);
+});
+
+test("a reopened run keeps the artifacts that its archived attempt would release", async () => {
+  const artifacts = [await stored("a", 1)];
+  await archived("ci", { endedMsAgo: hour, artifacts });
+  await workflowRun("ci", { artifacts });
+  expect(await sweep()).toBe(0);
+});
+
+test.each([
+  ["is unfinished", {}, 0],
+  ["has just ended", { endedMsAgo: 0 }, 0],
+  ["ended long ago", { endedMsAgo: hour }, 2],
+])("the artifacts and inputs of a called run follow a top-level run that %s", async (_, top, removed) => {
+  const input = await stored("passed", 1);
+  const caller = await workflowRun("top", { ...top, artifacts: [input] });
+  await workflowRun("called", { endedMsAgo: 9 * hour, caller, input, artifacts: [await stored("own", 1)] });
+  expect(await sweep()).toBe(removed);
+});
+
+test.each([
+  ["in the cluster takes effect at once", workflowRun, { endedMsAgo: 0, deletedMsAgo: 0 }, 1],
+  ["in the archive waits for a Retry in flight", archived, { endedMsAgo: hour, deletedMsAgo: 0 }, 0],
+  ["in the archive takes effect after the margin", archived, { endedMsAgo: hour, deletedMsAgo: marginMs }, 1],
+  ["waits while the run is reopened", workflowRun, { deletedMsAgo: hour }, 0],
+])("a deletion %s", async (_, create, options, removed) => {
+  await create("ci", { ...options, artifacts: [await stored("a")] });
+  expect(await sweep()).toBe(removed);
+});
+
+test.each([
+  ["is unavailable", () => Promise.reject(new Error("unavailable"))],
+  ["is served by an earlier release", async () => ({ status: { unreferenced: ["step"] } })],
+])("nothing expires while the archive %s", async (_, review) => {
+  const ref = await stored("a", 1);
+  await workflowRun("ci", { endedMsAgo: hour, artifacts: [ref] });
+  await expect(sweep(review)).rejects.toThrow(/unavailable|earlier release/);
+  expect(await isKept(ref)).toBe(true);
+});
+
+async function createRuntime(runtimeLabels: Record<string, string> = {}): Promise<string> {
+  const { metadata } = await world.client.of(runtimes).create({
+    metadata: { name: "bash", namespace, labels: runtimeLabels },
+    spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
+  });
+  return metadata.uid;
+}
+
+test.each([
+  ["the Runtime's own Pod sweeps", {}, undefined, false],
+  ["a Pod from another cluster does not sweep", {}, "another-uid", true],
+  ["a Runtime that was just restored does not sweep", { [labels.restoreName]: "backup" }, undefined, true],
+])("%s a full store", async (_, runtimeLabels, uid, expected) => {
+  const ref = await stored("a", 1);
+  await workflowRun("ci", { endedMsAgo: hour, artifacts: [ref] });
+  const created = await createRuntime(runtimeLabels);
+  const { client, clock, random, store } = world;
+  const runtime = { name: "bash", uid: uid ?? created };
+  await sweepFullStore(
+    { client, clock, random, store, logger, namespace, pod: "p", runtime, intervalMs: hour },
+    signal,
+  );
+  expect(await isKept(ref)).toBe(expected);
+});
+
+test("an upload to a full store succeeds before the periodic sweep, if expired artifacts make space", async () => {
+  const sizeBytes = 600_000;
+  const volume = new MemoryFiles({ root: "/artifacts", now: () => 0, capacityBytes: 1_000_000 });
+  world = new AgentWorld({ volume });
+  world.runtimeUid = await createRuntime();
+  world.start();
+  await world.until(() => world.clock.monotonic() > hour / 4, hour);
+  const old = await world.store.put({ runUid: "step", name: "old" }, only(Buffer.alloc(sizeBytes)), {
+    maxBytes: sizeBytes,
+  });
+  const ref: ArtifactRef = { name: "old", driver: "Filesystem", type: "File", ...old, retentionSeconds: 1 };
+  await workflowRun("ci", { endedMsAgo: hour, artifacts: [ref] });
+
+  world.programs.set("new", () => ({
+    durationMs: 10,
+    writesFiles: [{ path: "$KRUNTIME_ARTIFACTS_DIR/data", content: "x".repeat(sizeBytes) }],
+  }));
+  await world.createRun("new", { timeout: "1m" });
+  await world.assign("new");
+  expect(await world.untilOver("new")).toMatchObject({ phase: "Succeeded", artifactRefs: [{ sizeBytes }] });
+  expect(await isKept(ref)).toBe(false);
+});
