@@ -57,8 +57,9 @@ start_controllers
 start_kubelet
 start_proxy
 until_ok 60 "the node is ready" node_ready
-# Remove the extra nodes of an interrupted test run, unless another checkout may be using them.
-if [ -e "$nodes_joined" ] && { [ -n "${KRUNTIMES_CLUSTER_IS_HELD:-}" ] || [ ! -e /run/netns/krt-node2 ]; }; then
+# Remove the extra nodes of an interrupted test run, unless another checkout or the next suite may be using them.
+are_nodes_unused() { [ -n "${KRUNTIMES_CLUSTER_IS_HELD:-}" ] && [ "${KRUNTIMES_KEEP_INSTALLATION:-}" != yes ]; }
+if [ -e "$nodes_joined" ] && { are_nodes_unused || [ ! -e /run/netns/krt-node2 ]; }; then
   KRUNTIMES_CLUSTER_IS_HELD=yes "$here/nodes.sh" leave
 fi
 until_ok 30 "service accounts are made" kube -n kube-system get serviceaccount default
