@@ -31,7 +31,7 @@ export async function blameStore<T>(call: () => Promise<T>): Promise<T> {
 
 export const missingError = (path: string) =>
   new ArtifactMissingError(
-    `nothing is stored at ${path}; the artifact may have expired, or the Run that produced the artifact may have been deleted`,
+    `nothing is stored at ${path}; the Run that produced the artifact may have been deleted, or the artifact may have expired`,
   );
 
 /** @param where the artifact's location; `ownLocation` is the location that this Runtime uses instead */
