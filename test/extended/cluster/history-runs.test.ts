@@ -17,9 +17,6 @@ import { PageShell } from "#test/support/task-page.ts";
 const patiently = { timeout: 200_000, interval: 1000 };
 const flag = "--retention-runs-per-workflow";
 
-/** The retention spares work for 10 minutes, so seeing a run displaced takes that long. */
-const waitsForDisplacement = process.env.KRT_HISTORY_DISPLACEMENT === "yes";
-
 const jobsOf = (run: string) => ({ work: { "runs-on": "bash", steps: [{ run }] } });
 
 let client: Client;
@@ -139,7 +136,8 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 600_000
       ]);
   });
 
-  test.runIf(waitsForDisplacement)("a busy Workflow does not displace a release", { timeout: 900_000 }, async () => {
+  // The retention spares work for 10 minutes, so this test takes that long.
+  test("a busy Workflow does not displace a release", { timeout: 900_000 }, async () => {
     // The retention deletes the oldest run first, and the release is older than this run.
     await untilGone(client, workflowRuns, { namespace, name: "inline" }, 800_000);
     expect(await krt("logs", "workflowrun/monthly")).toContain("release done");
