@@ -26,6 +26,8 @@ export interface Attempt {
 export interface TimedAction {
   readonly atMs: number;
   readonly action: "Suspend" | "Resume" | "Stop" | "Terminate";
+  /** Set for a Resume from a page that showed no request for approval. */
+  readonly hasReviewedNothing?: true;
 }
 
 export const answerTo = (gate: string, answers: Attempt["answers"]) =>
@@ -42,7 +44,11 @@ export function actionsOf({ retry = {}, skip, answers }: Attempt, name: string) 
   const common = { workflowRef: { name }, requester };
   return {
     retry: (): WorkflowActionSpec => ({ ...common, ...(skip ? { action: "Skip", skip } : { action: "Retry", retry }) }),
-    timed: ({ action }: TimedAction): WorkflowActionSpec => ({ ...common, action }),
+    timed: ({ action, hasReviewedNothing }: TimedAction): WorkflowActionSpec => ({
+      ...common,
+      action,
+      ...(hasReviewedNothing && { resume: { requests: [] } }),
+    }),
     answer(job: string, gate: string): WorkflowActionSpec {
       const nodeFieldSelector = `name=${job}/${gate}`;
       const ok = answerTo(gate, answers);

@@ -10,6 +10,7 @@ import { generateRetry, generateSkip } from "./retry.ts";
 export function generateScenario(seed: number, options: ProgramOptions): Scenario {
   const dice = new Dice(seed, "scenario");
   const program = generateWithCleanup(dice, new Dice(seed, "cleanup"), options);
+  const reviewDice = new Dice(seed, "review");
   const attempts: Attempt[] = [];
   const predict = (...more: Attempt[]) =>
     interpret({ program, attempts: [...attempts, ...more] }, new Dice(seed, "aim"), 0);
@@ -17,7 +18,8 @@ export function generateScenario(seed: number, options: ProgramOptions): Scenari
   for (;;) {
     const answer = () => dice.weighted({ yes: 4, no: 1, reject: 2 });
     const attempt = { ...start, answers: { gate1: answer(), gate2: answer(), gate3: answer() } };
-    const actions = [...(start.actions ?? []), ...generateActions(dice, predict(attempt).durationMs)];
+    const generated = generateActions(dice, predict(attempt).durationMs);
+    const actions = [...(start.actions ?? []), ...generated.map((action) => withReview(reviewDice, action))];
     // A Resume is rejected while a gate without a default waits, so it is repeated when all gates have been answered.
     if (actions.some(({ action }) => action === "Suspend")) actions.push({ atMs: 40_700, action: "Resume" });
     attempts.push({ ...attempt, actions: actions.sort((a, b) => a.atMs - b.atMs) });
@@ -46,6 +48,9 @@ function withPodReplacements(seed: number, attempts: readonly Attempt[]): Attemp
     index >= first && dice.chance(0.3) ? { ...attempt, replacePodsAtMs: dice.int(100, 5000) } : attempt,
   );
 }
+
+const withReview = (dice: Dice, timed: TimedAction): TimedAction =>
+  timed.action === "Resume" && dice.chance(0.3) ? { ...timed, hasReviewedNothing: true } : timed;
 
 function generateActions(dice: Dice, durationMs: number): TimedAction[] {
   if (dice.chance(0.65)) return [];

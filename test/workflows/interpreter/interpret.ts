@@ -83,18 +83,18 @@ function runAttempt(environment: Environment, stored: StoredRun, { actions = [] 
     isStopping: anyOf(hasTimedOut, () => shutdown !== undefined),
     isTerminated: () => shutdown === "Terminated",
   };
-  function resume(): void {
-    const gates = [...run.waitingGates].filter((gate) => mayApprove(run, gate));
+  function resume(hasReviewedNothing = false): void {
+    const gates = hasReviewedNothing ? [] : [...run.waitingGates].filter((gate) => mayApprove(run, gate));
     if (!gates.every(defaultOutputs)) return;
     isSuspended = false;
     for (const gate of gates) gate.isResumed = true;
   }
   function* act(): Task {
-    for (const { atMs, action } of actions) {
+    for (const { atMs, action, hasReviewedNothing } of actions) {
       yield time.after(Math.max(0, atMs - time.now));
       yield time.latency();
       applied.add(`run: ${action}`);
-      if (action === "Resume") resume();
+      if (action === "Resume") resume(hasReviewedNothing);
       if (action === "Suspend") isSuspended = true;
       if (action === "Stop" && !run.isStopping() && timeout) time.spawn(observeTimeout());
       if (action === "Stop") shutdown ??= "Stopped";
