@@ -66,7 +66,7 @@ test("both forms of discovery list runs without verbs, and the get verb on its l
               {
                 resource: "archivedworkflowruns",
                 verbs: ["delete", "get", "list"],
-                subresources: [{ subresource: "record" }],
+                subresources: [{ subresource: "record" }, { subresource: "artifacts", verbs: ["delete"] }],
               },
               { resource: "archivedruns", verbs: ["get"], subresources: [] },
               { resource: "archivedbatches", verbs: ["get"] },
