@@ -219,3 +219,17 @@ test("an upload to a full store succeeds before the periodic sweep, if expired a
   expect(await world.untilOver("new")).toMatchObject({ phase: "Succeeded", artifactRefs: [{ sizeBytes }] });
   expect(await isKept(ref)).toBe(false);
 });
+
+test("a Run that finds the store full does not wait forever for a sweep that hangs", async () => {
+  world = new AgentWorld({ volume: new MemoryFiles({ root: "/artifacts", now: () => 0, capacityBytes: 1000 }) });
+  world.store.list = () => ({ [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) });
+  world.runtimeUid = await createRuntime();
+  world.start();
+  world.programs.set("new", () => ({
+    durationMs: 10,
+    writesFiles: [{ path: "$KRUNTIME_ARTIFACTS_DIR/data", content: "x".repeat(2000) }],
+  }));
+  await world.createRun("new", { timeout: "1m" });
+  await world.assign("new");
+  expect(await world.untilOver("new")).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable" });
+});
