@@ -114,7 +114,11 @@ install_release() {
 
 existing=$(helm list --namespace "$namespace" --deployed --failed --pending --short --filter '^runtimes$')
 if [ -z "$existing" ]; then
-  runtimes=(--values "$root/charts/kruntimes-runtimes/values-recommended.yaml" "${runtimes[@]}")
+  runtimes=(
+    --values "$root/charts/kruntimes-runtimes/values-recommended.yaml"
+    --values "$root/charts/kruntimes-runtimes/values-expiry.yaml"
+    "${runtimes[@]}"
+  )
   check_storage
 fi
 

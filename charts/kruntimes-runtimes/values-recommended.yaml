@@ -4,9 +4,6 @@ artifacts:
   included:
     enabled: true
   saveWorkspaces: true
-  # The store has 10 GiB. Caches use up to 2 GiB and logs 1 GiB, which leaves 1 GiB of artifacts for each of the 7 days.
-  artifactRetention: 168h
-  logBudgetBytes: 1073741824
 
 # Where the kernel allows it, Runs that share a Pod cannot read or delete each other's files.
 confinement: BestEffort

@@ -44,11 +44,14 @@ function describeStore(manifest: string): string {
   return stdout;
 }
 
-test("the recommended values leave the daily space for artifacts that the help text announces", () => {
+test("an upgrade that passes values-recommended.yaml again, as a GitOps tool does, lets no artifacts expire", () => {
+  const { artifacts } = parse(read("charts/kruntimes-runtimes/values-recommended.yaml"));
+  expect(artifacts).not.toHaveProperty("artifactRetention");
+});
+
+test("the values of a new release leave the daily space for artifacts that the help text announces", () => {
   const { size } = parse(read("charts/kruntimes-runtimes/values.yaml")).artifacts;
-  const { artifactRetention, logBudgetBytes } = parse(
-    read("charts/kruntimes-runtimes/values-recommended.yaml"),
-  ).artifacts;
+  const { artifactRetention, logBudgetBytes } = parse(read("charts/kruntimes-runtimes/values-expiry.yaml")).artifacts;
   const summary = describeStore(`
     requests: { cpu: 100m, ephemeral-storage: 5Gi }
     requests: { storage: ${size} }
