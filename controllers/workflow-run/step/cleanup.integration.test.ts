@@ -97,6 +97,26 @@ test.each(Object.entries(endings))("the cleanup steps run in a job that must end
   expect(status?.steps?.[1]).toMatchObject({ phase: "Skipped", reason: status?.reason });
 });
 
+test.each(Object.entries(endings))("a job's outputs see its skipped steps after %s", async (_, ending) => {
+  const { spec, job, id = "a", end } = ending;
+  const outputs = { more: "${{ steps.more.outcome }}" };
+  await world.run("ci", { a: jobOf(all, { ...job, outputs }) }, spec);
+  await end();
+  await finishAll(id);
+  expect((await jobStatus(id))?.outputs).toEqual({ more: "skipped" });
+});
+
+test("an Action's outputs see the steps that a Terminate has skipped", async () => {
+  await world.plane.create(actions, {
+    metadata: { name: "deploy", namespace },
+    spec: { steps: [step("work"), step("more")], outputs: { more: { value: "${{ steps.more.outcome }}" } } },
+  });
+  await world.run("ci", { a: jobOf([{ name: "first", uses: "deploy" }]) });
+  await world.ask("ci", "Terminate");
+  await world.finishInner("ci", "a", "first", "work", "Cancelled");
+  expect((await jobStatus())?.steps?.[0]?.outputs).toEqual({ more: "skipped" });
+});
+
 test("a running cleanup step continues when its job is stopped, and ends on Terminate", async () => {
   await world.run("ci", { a: jobOf([step("work"), when("clean", "always()"), when("last", "always()")]) });
   await world.finish("ci", "a", "work");

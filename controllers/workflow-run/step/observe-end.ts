@@ -1,3 +1,4 @@
+import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import type { StepsFinished } from "#machines/work/chain.ts";
 import type { StoppingParent } from "#machines/work/cleanup.ts";
 import { isActive, sumOfSteps } from "#machines/work/derive.ts";
@@ -18,7 +19,11 @@ export interface Sequence {
 
 /** Returns what to record after an unsuccessful end, with the outputs that have a value and fit into the status. */
 export function partialResult(context: JobContext, { scope, outputs: declared, continued }: Sequence) {
-  const values = outerValues(scope);
+  // The statechart skips the waiting steps in the same transition that records these outputs.
+  const steps = scope.steps.map(
+    (step): StepStatus => (step.phase === "Waiting" ? { ...step, phase: "Skipped" } : step),
+  );
+  const values = outerValues({ ...scope, steps });
   const outputs = values.ok ? knownOutputs(declared, values.values) : {};
   const hasOutputs = Object.keys(outputs).length > 0 && outputsFit(budgetOf(context), outputs);
   return { ...(hasOutputs && { outputs }), ...continued(), now: context.now };
