@@ -11,6 +11,7 @@ import {
   isUnfinished,
   type JobResult,
   jobStatus,
+  type Phase,
   type RunState,
   required,
   retryApplies,
@@ -88,7 +89,8 @@ function* runJob(run: RunState, id: string, job: JobSpec): Task<JobResult> {
     run.attempts.set(id, Math.max(run.attempts.get(id) ?? 0, firstAttempt + failures));
     return firstAttempt + failures;
   };
-  const instance = { run, job, countAttempt, key: instanceKey(id), contexts, isCancelled, limits: [run.slots] };
+  const key = instanceKey(id);
+  const instance = { run, job, countAttempt, key, contexts, isCancelled, isHeld: never, limits: [run.slots] };
   const result = job.strategy ? yield* runMatrix(instance, id) : yield* runInstance(instance);
   return { ...result, ranForStop: !holdsNormally && runsAfterStop };
 }
@@ -97,7 +99,7 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
   const { run, job } = whole;
   const { "fail-fast": failsFast = true, "max-parallel": limit = Infinity } = job.strategy ?? {};
   const combinations = tryEvaluate(() => expandMatrix(job, whole.contexts));
-  if (combinations === undefined) return { phase: "Failed", isTolerated: job["continue-on-error"] === true };
+  if (combinations === undefined) return { phase: "Failed", isTolerated: continuesOnError(whole) };
   const results = combinations.map((matrix) => run.keptInstances.get(instanceKey(id, matrix)));
   const limits = [run.slots, { free: limit }];
   whole.countAttempt(0);
@@ -106,58 +108,69 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
     return { phase: "Succeeded", isEmptyMatrix: true };
   }
   let hasFailed = false;
+  const isHeld = () => failsFast && hasFailed;
+  let hasCancelledOthers = false;
   /** Whether fail-fast came before any other request to stop. */
   let failedFast = false;
   let isFailureSeen: (() => boolean) | undefined;
-  const isCancelled = anyOf(whole.isCancelled, () => failsFast && hasFailed);
+  const isCancelled = anyOf(whole.isCancelled, () => hasCancelledOthers);
   function* finish(matrix: Contexts, index: number): Task {
     if (results[index]) return;
     const contexts = { ...whole.contexts, matrix, strategy: { "job-index": index, "job-total": results.length } };
     run.applied.add(index < limit ? "matrix: runs" : "matrix: max-parallel");
     const key = instanceKey(id, matrix);
 
-    const result = yield* runInstance({ ...whole, key, contexts, isCancelled, limits });
+    const result = yield* runInstance({ ...whole, key, contexts, isCancelled, isHeld, limits });
     const isFailFastVictim = failedFast && !result.isReplaced && ["Cancelled", "Skipped"].includes(result.phase);
-    if (failsFast && hasFailed) run.applied.add("matrix: fail-fast");
-    // Instances that run side by side can fail together, before fail-fast has cancelled any of them.
-    if (failsFast && result.phase === "Failed" && !job.concurrency && limits.every(({ free }) => free === Infinity)) {
+    if (isHeld()) run.applied.add("matrix: fail-fast");
+    const isFailure = conclusionOf(result) === "failure" && !result.isReplaced;
+    hasFailed ||= isFailure;
+    if (failsFast && isFailure) {
+      // Instances that run side by side can fail together, before fail-fast has cancelled any of them.
       isFailureSeen ??= run.time.possibleLatency(6);
       yield isFailureSeen;
+      hasCancelledOthers = true;
+      failedFast ||= !whole.isCancelled();
     }
-    hasFailed ||= conclusionOf(result) === "failure" && !result.isReplaced;
-    failedFast ||= failsFast && hasFailed && !whole.isCancelled();
 
     results[index] = { ...unusedWork(run, key), ...result, matrix, isFailFastVictim };
   }
   yield allOf(...combinations.map((matrix, index) => run.time.spawn(finish(matrix, index))));
   const instances = results.map(required);
-  const phase = instances.map(conclusionOf).includes("failure")
-    ? "Failed"
-    : instances.some(isUnfinished)
-      ? whole.isCancelled() || (run.hasTimedOut() && !instances.some(({ isReplaced }) => isReplaced))
-        ? "Cancelled"
-        : "Failed"
-      : "Succeeded";
+  const phase = matrixPhase(instances, whole.isCancelled() || run.hasTimedOut());
   // As on GitHub, the last value that is not empty wins.
   const values = instances.flatMap((instance) => Object.entries(instance.outputs ?? {}));
   const outputs = Object.fromEntries([...values, ...values.filter(([, value]) => value !== "")]);
   return { phase, instances, outputs, isFinal: instances.some((instance) => instance.isFinal) };
 }
 
+function matrixPhase(instances: readonly JobResult[], isStopped: boolean): Phase {
+  const unfinished = instances.filter(isUnfinished);
+  if (unfinished.length === 0) return "Succeeded";
+  const hasFailed = unfinished.some((instance) => conclusionOf(instance) === "failure" || instance.isSuperseded);
+  return isStopped && !hasFailed ? "Cancelled" : "Failed";
+}
+
+const continuesOnError = ({ job, contexts }: Instance): boolean =>
+  render(job["continue-on-error"], contexts) === "true";
+
 function* runInstance(instance: Instance): Task<JobResult> {
-  const { run, job, contexts } = instance;
+  const { run, job } = instance;
   const result = yield* job.concurrency
     ? withSlot(instance, runInGroup({ ...instance, limits: [] }))
     : runAttempts(instance);
-  const isTolerated = result.phase === "Failed" && render(job["continue-on-error"], contexts) === "true";
+  const isTolerated = result.phase === "Failed" && continuesOnError(instance);
   if (isTolerated) run.applied.add("job: continue-on-error");
   return { ...result, isTolerated };
 }
 
-function* withSlot({ run, limits, isCancelled }: Instance, work: Task<JobResult>): Task<JobResult> {
+function* withSlot({ run, limits, isCancelled, isHeld }: Instance, work: Task<JobResult>): Task<JobResult> {
   const hasSlot = () => limits.every(({ free }) => free > 0);
   if (!hasSlot()) run.applied.add("job: waits for a slot");
-  yield anyOf(isCancelled, allOf(canStartWork(run), hasSlot));
+  yield anyOf(
+    isCancelled,
+    allOf(canStartWork(run), hasSlot, () => !isHeld()),
+  );
   if (isCancelled()) return interrupted;
   for (const limit of limits) limit.free--;
   const result = yield* work;
@@ -167,13 +180,17 @@ function* withSlot({ run, limits, isCancelled }: Instance, work: Task<JobResult>
 
 function* runInGroup(instance: Instance): Task<JobResult> {
   const member = joinGroup(instance.run, instance.job.concurrency);
-  const isCancelled = anyOf(instance.isCancelled, () => member.isReplaced);
+  let isSuperseded = false;
+  const isCancelled = () => {
+    isSuperseded ||= member.isReplaced && !instance.isCancelled();
+    return isSuperseded || instance.isCancelled();
+  };
   yield instance.run.time.latency();
-  yield anyOf(isCancelled, member.hasTurn);
+  yield anyOf(isCancelled, () => member.hasTurn() && !instance.isHeld());
   const notStarted: JobResult = instance.isCancelled() ? interrupted : { phase: "Failed" };
   const result = isCancelled() ? notStarted : yield* runAttempts({ ...instance, isCancelled });
   member.leave();
-  return member.isReplaced ? { ...result, isReplaced: true, isFinal: true } : result;
+  return member.isReplaced ? { ...result, isReplaced: true, isSuperseded, isFinal: true } : result;
 }
 
 function* runAttempts(instance: Instance): Task<JobResult> {

@@ -177,7 +177,14 @@ export function applyRetry(
       }
     }
   }
-  if (!isCalled && lacksKeptArtifact(old, next)) return undefined;
+  const producers = new Map(next.jobs);
+  for (const id of recomputed.filter(keepsInstances).filter(isWanted)) {
+    const combinations = expandMatrix(specOf(id), runContexts(current));
+    const instances = combinations.flatMap((matrix) => next.keptInstances.get(instanceKey(id, matrix)) ?? []);
+    const runsNoInstance = instances.length > 0 && instances.length === combinations.length;
+    if (runsNoInstance) producers.set(id, { ...resultOf(id), instances });
+  }
+  if (!isCalled && lacksKeptArtifact(old, next, producers)) return undefined;
   if (next.jobs.size > 0) applied.add("Retry: keeps a job");
   if (next.keptInstances.size > 0) applied.add("Retry: keeps an instance");
   return next;
@@ -195,7 +202,11 @@ function isCleanupJob(run: StoredRun, job: JobSpec): boolean {
 }
 
 /** Reports whether a step that is expected to start names an artifact that a kept job has not produced. */
-export function lacksKeptArtifact(old: StoredRun, { workflow, jobs: kept }: StoredRun, producers = kept): boolean {
+export function lacksKeptArtifact(
+  old: StoredRun,
+  { workflow, jobs: kept }: StoredRun,
+  producers: StoredRun["jobs"],
+): boolean {
   const canSkip = (id: string) =>
     kept.has(id) ? conclusionOf(required(kept.get(id))) !== "success" : workflow.jobs[id]?.if !== undefined;
   const mayStaySkipped = (id: string) =>

@@ -54,6 +54,8 @@ export interface JobResult extends Result {
   readonly instances?: readonly JobResult[];
   /** A newer member of its concurrency group replaced the job. */
   readonly isReplaced?: boolean;
+  /** The replacement came before any other request to stop. */
+  readonly isSuperseded?: boolean;
   readonly hasBatch?: boolean;
 }
 

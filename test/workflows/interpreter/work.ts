@@ -21,6 +21,8 @@ export interface Instance {
   readonly limits: readonly { free: number }[];
   readonly contexts: Contexts;
   readonly isCancelled: Predicate;
+  /** Another instance has triggered `fail-fast`, so no attempt starts. */
+  readonly isHeld: Predicate;
   /** Records that an attempt is queued, and returns its `job.attempt`. */
   countAttempt(failures: number): number;
 }
