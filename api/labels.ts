@@ -80,6 +80,8 @@ export const annotations = {
   concurrencyGroups: "workflows.kruntimes.io/concurrency-groups",
   /** On a Run in a group, how many Runs came before it in its sequence. The group's most advanced Run is scheduled first. */
   sequence: "kruntimes.io/sequence",
+  /** On a Run in a group, the time that replaces its creation time in the group's queue. */
+  queueTime: "kruntimes.io/queue-time",
   /**
    * On a Run in a group, for how many seconds after its end its capacity stays booked for the next Run in its workspace. A Run
    * without a workspace uses `0` to respect the handoffs of other Runs.

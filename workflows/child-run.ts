@@ -29,6 +29,8 @@ export interface ChildRunInput extends ValueOrigins {
   readonly parent?: string | undefined;
   /** How far the job has advanced, so that started jobs get slots before new jobs. */
   readonly sequence?: number;
+  /** The time that decides the Run's age among the waiting Runs of its WorkflowRun. */
+  readonly queueTime?: string | undefined;
   /** How long the job keeps its capacity after this step, for its next step. */
   readonly handoffSeconds?: number;
   /** The job's attempt, starting at 1. */
@@ -120,6 +122,7 @@ export function stepRun(input: Omit<ChildRunInput, "language" | "values" | "env"
       annotations: {
         ...shareAnnotations(owner),
         ...(sequence > 0 && { [annotations.sequence]: `${sequence}` }),
+        ...(input.queueTime !== undefined && { [annotations.queueTime]: input.queueTime }),
         ...(handoffSeconds > 0 && { [annotations.handoffSeconds]: `${handoffSeconds}` }),
       },
     },

@@ -72,6 +72,7 @@ const schedulingAnnotations = new Set<string>([
   annotations.submitter,
   annotations.shareGroup,
   annotations.sequence,
+  annotations.queueTime,
   annotations.handoffSeconds,
 ]);
 

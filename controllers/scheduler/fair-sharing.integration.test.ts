@@ -77,6 +77,15 @@ test("a sequence number moves a Run ahead only within its group", () => {
   expect(pod.finish(6)).toEqual(["b0", "x2", "b1", "x1", "b2", "x0"]);
 });
 
+test("a queue time replaces the creation time only within a group", () => {
+  const pod = new OnePod();
+  const queueTimeOf = (index: number): string => `2026-01-01T00:00:00.00${9 - index}000Z`;
+  pod.submit("running", 1, {});
+  pod.submit("b", 3, (index) => ({ ...bob, queueTime: queueTimeOf(index) }));
+  pod.submit("x", 3, (index) => ({ ...alice, group: "x", queueTime: queueTimeOf(index) }));
+  expect(pod.finish(6)).toEqual(["b0", "x2", "b1", "x1", "b2", "x0"]);
+});
+
 test("different workspaces and labels do not increase a submitter's share or reorder their Runs", () => {
   const pod = new OnePod();
   pod.submit("a", 40, (i) => ({ ...alice, labels: { n: `${i}` }, spec: { workspace: { name: `w${i}` } } }));

@@ -65,6 +65,8 @@ export interface Workload {
   readonly sequence: number;
   /** The creation time, in milliseconds since the epoch. */
   readonly createdAt: number;
+  /** The time that decides its age in the queue. Outside a group, it is the creation time. */
+  readonly queueTime: number;
   /** The order in which this scheduler first observed the Run. Creation times have a resolution of only one second. */
   readonly arrival: number;
   readonly affinity: Affinity;
@@ -98,6 +100,8 @@ export function workloadOf(run: Run, arrival: number): Workload {
   const { source, mode, artifactInputs = [] } = run.spec;
   const diskBytes = downloadBytesOf(run);
   const { [annotations.shareGroup]: group = "", [annotations.sequence]: sequence } = run.metadata.annotations ?? {};
+  const createdAt = parseTime(creationTimestamp) ?? 0;
+  const queueTime = group === "" ? undefined : parseTime(run.metadata.annotations?.[annotations.queueTime]);
   return {
     uid,
     key: `${namespace}/${name}`,
@@ -116,7 +120,8 @@ export function workloadOf(run: Run, arrival: number): Workload {
     sequence: group === "" ? 0 : Number(sequence) || 0,
     ...(isYielding(run) && { standing: "yielding" }),
     handoffMs: group === "" ? 0 : handoffMsOf(run),
-    createdAt: parseTime(creationTimestamp) ?? 0,
+    createdAt,
+    queueTime: queueTime ?? createdAt,
     arrival,
     affinity: affinityOf(run),
     references: requiredKeys(run),
@@ -162,7 +167,7 @@ function affinityOf(run: Run): Affinity {
 export function isBefore(a: Workload, b: Workload): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
   if (a.sequence !== b.sequence) return a.sequence > b.sequence;
-  if (a.createdAt !== b.createdAt) return a.createdAt < b.createdAt;
+  if (a.queueTime !== b.queueTime) return a.queueTime < b.queueTime;
   return a.arrival < b.arrival;
 }
 

@@ -18,6 +18,7 @@ export interface RunOptions {
   readonly submitter?: string;
   readonly group?: string;
   readonly sequence?: number;
+  readonly queueTime?: string;
   readonly requests?: Record<string, number | string>;
   readonly spec?: Partial<RunSpec>;
   readonly status?: Partial<RunStatus>;
@@ -29,11 +30,12 @@ export interface RunOptions {
 
 /** A Run whose UID is `uid-NAME`. */
 export function makeRun(name: string, options: RunOptions = {}): Run {
-  const { requests, status, labels: own, submitter, group, sequence } = options;
+  const { requests, status, labels: own, submitter, group, sequence, queueTime } = options;
   const share = {
     ...(submitter !== undefined && { [annotations.submitter]: submitter }),
     ...(group !== undefined && { [annotations.shareGroup]: group }),
     ...(sequence !== undefined && { [annotations.sequence]: `${sequence}` }),
+    ...(queueTime !== undefined && { [annotations.queueTime]: queueTime }),
   };
   return {
     metadata: {

@@ -43,6 +43,16 @@ test("with short steps, another job starts only when a started job has finished"
   expect(await started()).toBe(maxBacklog + 1);
 });
 
+test("jobs and instances that start together queue in their order, however their Runs arrive", async () => {
+  const matrix = job(["one"], { strategy: { matrix: { n: [1, 2, 3] } } });
+  await world.run("ci", { a: job(["one"]), b: matrix, c: job(["one"]) });
+  const times: (string | undefined)[] = [];
+  for (const id of ["a", "b.0", "b.1", "b.2", "c"])
+    times.push((await world.child("ci", id, "one"))?.metadata.annotations?.[annotations.queueTime]);
+  expect(new Set(times).size).toBe(5);
+  expect(times).toEqual(times.toSorted());
+});
+
 test.each([0, 3600_000])("long steps do not hold back other jobs, with a node's clock %i ms ahead", async (skew) => {
   await world.run("ci", { wide });
   expect(await started()).toBe(maxBacklog);

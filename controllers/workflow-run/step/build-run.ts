@@ -11,6 +11,7 @@ import { containerOf, runtimeNameOf, workspaceNameOf } from "../job/workspace.ts
 import { inputSources } from "../run/input-sources.ts";
 import type { StepContext } from "./context.ts";
 import { handoffSecondsOf } from "./handoff.ts";
+import { queueTimeOf } from "./queue-time.ts";
 import { stepRunners } from "./runners.ts";
 import { outerValues, ownValues, stepEnv } from "./scope.ts";
 
@@ -50,12 +51,14 @@ export function buildRun(context: StepContext): ChildRunResult {
   if (!runtime.ok) return { ok: false, reason: "ExpressionFailed", message: `runs-on: ${runtime.message}` };
   const sized = stepResources(context, runtime.value);
   if (!sized.ok) return { ...sized, reason: "ExpressionFailed" };
+  const sequence = (parent?.index ?? 0) + step.index;
   const child = {
     ...identityOf(context, stepStatus.collision),
     runtime: runtime.value,
     resources: sized.resources,
     identity: chainOf(job)?.identity,
-    sequence: (parent?.index ?? 0) + step.index,
+    sequence,
+    queueTime: sequence === 0 ? queueTimeOf(context) : undefined,
     handoffSeconds: handoffSecondsOf(context),
     workspace: workspaceNameOf(run, job.id, jobStatus),
   };
