@@ -51,6 +51,11 @@ export class Timeline {
     return items.filter(() => this.#dice.chance(0.3));
   }
 
+  /** Chooses whether a Batch still had items to start when it was suspended. */
+  drawHasItemsLeft(): boolean {
+    return this.#dice.chance(0.5);
+  }
+
   drawLatency(requests: number): number {
     return this.#dice.withMean(requests * this.#latencyMs);
   }

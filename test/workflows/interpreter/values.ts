@@ -41,6 +41,8 @@ export function expandMatrix({ strategy }: JobSpec, contexts: Contexts): Context
     exclude = [],
     ...axes
   } = Object(strategy?.matrix) as { include?: Contexts[]; exclude?: Contexts[] };
+  if ([...include, ...exclude].some((entry) => Object.keys(entry).length === 0))
+    throw new EvaluationError("an entry of the matrix has no keys");
   let combinations: Contexts[] = [{}];
 
   for (const [key, axis] of Object.entries(axes)) {

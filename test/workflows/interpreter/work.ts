@@ -126,6 +126,11 @@ function* runBatch({ run, key, isCancelled }: Instance, batch: JobBatch, env: St
   run.applied.add(isContinued ? "Retry: continues a Batch" : "job: runs a Batch");
   if (!isContinued) run.executions.push(env.SAW ?? "");
   yield anyOf(isCancelled, run.time.latency(20));
+  if (!canStartWork(run)() && run.time.drawHasItemsLeft()) {
+    run.applied.add("job: a suspension holds its Batch");
+    yield anyOf(isCancelled, canStartWork(run));
+    yield anyOf(isCancelled, run.time.latency(20));
+  }
   const finished = isCancelled() ? run.time.drawFinished(items) : items;
   const failed = finished.filter(failsAlways).length;
   const outputs = { succeeded: `${finished.length - failed}`, failed: `${failed}` };
