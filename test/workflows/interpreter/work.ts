@@ -8,7 +8,7 @@ import { argumentsOf } from "./passed-artifacts.ts";
 import { downloadsOf, findDownloads } from "./script.ts";
 import { canStartWork, type JobResult, newRunState, type RunState, required } from "./state.ts";
 import { runSteps } from "./steps.ts";
-import { anyOf, type Predicate, type Task, timeoutOf } from "./timeline.ts";
+import { allOf, anyOf, type Predicate, type Task, timeoutOf } from "./timeline.ts";
 import { undoesOf } from "./undone.ts";
 import { declarationsOf, resolveInputs, withOutputs } from "./values.ts";
 
@@ -102,12 +102,13 @@ function* runCall(
   run.continuedCalls.delete(key);
   const called = jsonEqual(next.inputs, fresh.inputs) ? next : fresh;
   if (called !== fresh) run.applied.add("Retry: continues a called Workflow");
+  const isStoppedByCaller = run.time.spawn(propagateStop());
   const result = yield* runWorkflow({
     ...run,
     ...called,
     isSuspended: () => !canStartWork(run)(),
-    isStopping: anyOf(hasTimedOut, run.time.spawn(propagateStop())),
-    hasTimedOut,
+    isStopping: anyOf(hasTimedOut, isStoppedByCaller),
+    hasTimedOut: anyOf(hasTimedOut, allOf(isStoppedByCaller, run.hasTimedOut)),
     hasChangedInputs: run.hasChangedInputs,
   });
   if (hasTimedOut()) run.applied.add("job: its called Workflow times out");
