@@ -1,4 +1,4 @@
-import type { StepStatus } from "#api/kinds/workflow-run.ts";
+import { skipWaiting } from "#machines/job/status.ts";
 import type { StepsFinished } from "#machines/work/chain.ts";
 import type { StoppingParent } from "#machines/work/cleanup.ts";
 import { isActive, sumOfSteps } from "#machines/work/derive.ts";
@@ -19,10 +19,8 @@ export interface Sequence {
 
 /** Returns what to record after an unsuccessful end, with the outputs that have a value and fit into the status. */
 export function partialResult(context: JobContext, { scope, outputs: declared, continued }: Sequence) {
-  // The statechart skips the waiting steps in the same transition that records these outputs.
-  const steps = scope.steps.map(
-    (step): StepStatus => (step.phase === "Waiting" ? { ...step, phase: "Skipped" } : step),
-  );
+  // The statechart skips the waiting steps in the same transition that records these outputs. Outputs cannot read the reason.
+  const steps = skipWaiting(scope.steps, { reason: "LeftOut", message: "", now: context.now });
   const values = outerValues({ ...scope, steps });
   const outputs = values.ok ? knownOutputs(declared, values.values) : {};
   const hasOutputs = Object.keys(outputs).length > 0 && outputsFit(budgetOf(context), outputs);
