@@ -142,20 +142,26 @@ function extractCommit(root: string, commit: string, directory: string, wanted: 
   execFileSync("tar", ["-x", "-C", directory], { input: archive });
 }
 
-/** Adds its own location to each transition, which is an object literal with `description` and `meta`. No line moves. */
+/**
+ * Adds its own location to each transition, which is an object literal with a `description`, and with `meta` or a spread. The
+ * location is inserted beside the description, so that it replaces the location of a spread transition. No line moves.
+ */
 function markTransitions(file: string, source: string): string {
-  const starts: number[] = [];
+  const marks: { readonly offset: number; readonly line: number }[] = [];
   new Visitor({
     ObjectExpression({ properties, start }) {
-      const keys = properties.map(
-        (each) => each.type === "Property" && each.key.type === "Identifier" && each.key.name,
-      );
-      if (keys.includes("description") && keys.includes("meta")) starts.push(start + 1);
+      const property = (name: string) =>
+        properties.find((each) => each.type === "Property" && each.key.type === "Identifier" && each.key.name === name);
+      const description = property("description");
+      const mayHaveMeta = property("meta") !== undefined || properties.some(({ type }) => type === "SpreadElement");
+      if (description === undefined || !mayHaveMeta) return;
+      marks.push({ offset: description.start, line: source.slice(0, start).split("\n").length });
     },
   }).visit(parseSync(file, source).program);
-  return starts.reduceRight((text, start) => {
-    const location = JSON.stringify({ file, line: source.slice(0, start).split("\n").length });
-    return `${text.slice(0, start)} [Symbol.for("${sourceKey}")]: ${location},${text.slice(start)}`;
+  const lastFirst = marks.toSorted((a, b) => b.offset - a.offset);
+  return lastFirst.reduce((text, { offset, line }) => {
+    const location = JSON.stringify({ file, line });
+    return `${text.slice(0, offset)}[Symbol.for("${sourceKey}")]: ${location}, ${text.slice(offset)}`;
   }, source);
 }
 
