@@ -20,6 +20,7 @@ import { orderOf } from "./follow-workflow.ts";
 import { printError } from "./for-each-name.ts";
 import { LogGoneError, storedLogAdvice } from "./log-errors.ts";
 import { isMissing, readLog } from "./run-logs.ts";
+import { wholeLines } from "./whole-lines.ts";
 
 /** Labels cycle through these colors, to distinguish steps that print at the same time. */
 const colors: readonly Paint[] = ["cyan", "yellow", "green", "magenta", "blue"];
@@ -178,7 +179,9 @@ class Printer {
     const options = earlier ? { ...this.#options, follow: false } : { ...this.#options, retryOpen: true };
     const color = colors[this.#shown++ % colors.length] ?? "cyan";
     try {
-      for await (const items of await readLog(runName, options, this.#cluster, env.interrupted)) {
+      const batches = await readLog(runName, options, this.#cluster, env.interrupted);
+      // A followed log shows the start of a line without waiting for its end.
+      for await (const items of options.follow ? batches : wholeLines(batches)) {
         if (env.interrupted.aborted) return;
         for (const item of items) this.#write(item, label, color);
       }
