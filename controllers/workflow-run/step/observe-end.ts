@@ -1,4 +1,3 @@
-import { skipWaiting } from "#machines/job/status.ts";
 import type { StepsFinished } from "#machines/work/chain.ts";
 import type { StoppingParent } from "#machines/work/cleanup.ts";
 import { isActive, sumOfSteps } from "#machines/work/derive.ts";
@@ -19,9 +18,8 @@ export interface Sequence {
 
 /** Returns what to record after an unsuccessful end, with the outputs that have a value and fit into the status. */
 export function partialResult(context: JobContext, { scope, outputs: declared, continued }: Sequence) {
-  // The statechart skips the waiting steps in the same transition that records these outputs. Outputs cannot read the reason.
-  const steps = skipWaiting(scope.steps, { reason: "LeftOut", message: "", now: context.now });
-  const values = outerValues({ ...scope, steps });
+  // The statechart skips the waiting steps in the same transition that records these outputs.
+  const values = outerValues({ ...scope, skipsWaiting: true });
   const outputs = values.ok ? knownOutputs(declared, values.values) : {};
   const hasOutputs = Object.keys(outputs).length > 0 && outputsFit(budgetOf(context), outputs);
   return { ...(hasOutputs && { outputs }), ...continued(), now: context.now };

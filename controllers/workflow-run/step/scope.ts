@@ -19,6 +19,8 @@ export type Values =
 export interface ExpressionScope {
   readonly plans: readonly StepPlan[];
   readonly steps: readonly StepStatus[];
+  /** Set if the steps that are still waiting count as skipped. */
+  readonly skipsWaiting?: true;
   /** Returns the values that all expressions in the list can use, except `env` and `steps`. */
   values(): Values;
   /** Returns the `env` context. */
@@ -118,5 +120,13 @@ export function ownValues(scope: ExpressionScope, step: StepPlan): Values {
 
 function stepValues(scope: ExpressionScope, env: Env): Values {
   const known = scope.values();
-  return known.ok ? { ok: true, values: { ...known.values, env, steps: stepsValues(scope.steps) } } : known;
+  if (!known.ok) return known;
+  const ended = stepsValues(scope.steps);
+  const steps = scope.skipsWaiting ? { ...ended, ...skippedValues(scope.steps) } : ended;
+  return { ok: true, values: { ...known.values, env, steps } };
+}
+
+function skippedValues(steps: readonly StepStatus[]): Readonly<Record<string, unknown>> {
+  const skipped = { outputs: {}, outcome: "skipped", conclusion: "skipped" };
+  return Object.fromEntries(steps.filter(({ phase }) => phase === "Waiting").map(({ name }) => [name, skipped]));
 }
