@@ -10,7 +10,8 @@ import { loadBuiltIn } from "../registry.ts";
 
 export function temporaryDirectory(): string {
   const directory = realpathSync(mkdtempSync(join(tmpdir(), "built-in-")));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  // A real `go` leaves a telemetry process behind, which can still be writing to the home directory.
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
   return directory;
 }
 
