@@ -31,7 +31,9 @@ export const addArtifact: AddCommand = (parent, env, end) => {
   const list = artifact
     .command("list")
     .alias("ls")
-    .description("Lists the artifacts of a Run or a WorkflowRun. Those of a failed step are named JOB/STEP/ARTIFACT.")
+    .description(
+      "Lists the artifacts of a Run or a WorkflowRun. A failed step's artifacts are named JOB/STEP/ARTIFACT.",
+    )
     .argument("<NAME>", "name of a Run or a WorkflowRun")
     .option("-o, --output <format>", "output format: json or name (default: a table)")
     .action(async (name: string, flags: ListFlags) => {
