@@ -30,7 +30,7 @@ export class ArtifactClaims {
     this.#cutoff = cutoff;
   }
 
-  /** @param lifetime that of the object's owner, or undefined if the owner is unknown */
+  /** @param lifetime the lifetime of the object's owner, or undefined if the owner is unknown */
   add(kind: KindRecord, object: KubeObject, lifetime: ArtifactLifetime | undefined): void {
     const own = new Set<Pick<ArtifactRef, "location">>();
     for (const ref of ownArtifacts(kind, object)) {

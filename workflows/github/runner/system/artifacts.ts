@@ -4,7 +4,7 @@ import type { Job } from "./job.ts";
 
 /** The directory in the PersistentWorkspace where the agent puts the artifacts that a step can download. */
 const staging = ".krt-artifacts";
-/** Other jobs see only the artifacts of successful Runs. Those of a failed composite action wait here for the job's next Run. */
+/** Other jobs see only the artifacts of successful Runs. A failed composite action's files wait here for the job's next Run. */
 const postponed = "postponed-artifacts";
 
 export function prepareArtifacts({ directories: { job }, root, inherited }: Job): void {
@@ -19,7 +19,7 @@ export function finishArtifacts(job: Job, hasSucceeded: boolean): void {
   const { directories, inherited, request } = job;
   rmSync(`${directories.job}/${staging}`, { recursive: true, force: true });
   if (hasSucceeded || request.native || inherited.KRUNTIME_ARTIFACTS_DIR === undefined) return;
-  // No Run follows the job's last step, so the agent stores its artifacts as those of a failed step.
+  // No Run follows the job's last step, so the agent stores its artifacts as a failed step's files.
   if (request.task.phase === "complete") return;
   moveEntries(inherited.KRUNTIME_ARTIFACTS_DIR, `${directories.job}/${postponed}`);
 }
