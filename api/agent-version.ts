@@ -3,6 +3,7 @@
  * that they do not know, so each new field needs a minimum version here.
  */
 
+import { initialInputOf } from "./initial-input.ts";
 import type { Run } from "./kinds/run.ts";
 import { annotations } from "./labels.ts";
 import { podContainers } from "./pod-layout.ts";
@@ -42,6 +43,8 @@ export const agentVersions = {
   logCopies: 8,
   /** Records the retention of artifacts. */
   artifactRetention: 8,
+  /** Unpacks an initial artifact input, which delivers the source of a Workflow. */
+  initialFiles: 8,
   current: 8,
 } as const;
 
@@ -80,12 +83,11 @@ export function agentVersionOf(pod: AgentPod): number {
  * a job that is in progress during an upgrade must finish on its Pod. For the same reason, the `cache` and the `retentionDays` of
  * a step do not count. On an older Pod, the step warns that caching is off, and its artifacts are kept as long as the run.
  */
-export function requiredAgentVersion({
-  spec: { source, mode, paused, isolation, resources, identity, retryPolicy },
-  status,
-}: Pick<Run, "spec" | "status">): number {
+export function requiredAgentVersion({ spec, status }: Pick<Run, "spec" | "status">): number {
+  const { source, mode, paused, isolation, resources, identity, retryPolicy } = spec;
   const { task, session, function: handler } = mode ?? {};
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
+  if (initialInputOf(spec) !== undefined) return agentVersions.initialFiles;
   if (task?.retentionDays !== undefined && task.shared === undefined) return agentVersions.artifactRetention;
   if (identity !== undefined) return agentVersions.identity;
   if (isAnySet(retryPolicy?.maxBackoff, retryPolicy?.retryableExitCodes)) return agentVersions.retrySelection;

@@ -255,8 +255,8 @@ const workflow = {
     "To download from every instance, use `jobs.JOB.instances.*.artifacts.NAME`. To reduce the number of artifacts, store several files as one directory.",
   ],
   ArtifactStoreMismatch: [
-    "The job that produces an artifact and the job that uses it do not share an artifact store.",
-    "Give both Runtimes the same artifactStore.",
+    "The job that produces an artifact and the job that uses it do not share an artifact store, or the job's Runtime cannot read the Workflow's source.",
+    "Give the Runtimes the same artifactStore. If the job does not need the source, set `source: none` on it.",
   ],
   ExpressionFailed: [
     "An expression could not be evaluated.",

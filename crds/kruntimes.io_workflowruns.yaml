@@ -231,6 +231,12 @@ spec:
                                 anyOf:
                                   - type: integer
                                   - type: string
+                      source:
+                        description: How much of the Workflow's `source` the job gets. With `none`, it starts in an empty directory. With `files`, it gets the files, but no installed packages. By default, it gets both.
+                        type: string
+                        enum:
+                          - none
+                          - files
                       identity:
                         description: Requests a token of the ServiceAccount in the Runtime's `identity`. The token is in the file `$KRUNTIME_IDENTITY_DIR/token`. Use `{}` for the Kubernetes API.
                         type: object
@@ -1099,6 +1105,126 @@ spec:
                         type: integer
                         format: int64
                         minimum: 1
+                sources:
+                  description: The uploaded sources of the run's Workflow and of all Workflows that it can call, as they were when the run started.
+                  type: array
+                  maxItems: 101
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - workflow
+                      - artifact
+                    properties:
+                      workflow:
+                        description: Name of the Workflow that declares the source.
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        minLength: 1
+                        maxLength: 253
+                      artifact:
+                        description: The stored folder.
+                        type: object
+                        x-kubernetes-validations:
+                          - rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)"
+                            message: location must match driver
+                        required:
+                          - name
+                          - driver
+                          - type
+                          - location
+                          - sizeBytes
+                          - digest
+                        properties:
+                          name:
+                            description: File name of the artifact.
+                            type: string
+                            minLength: 1
+                            maxLength: 255
+                          driver:
+                            description: Type of the store that holds the artifact.
+                            type: string
+                            enum:
+                              - Filesystem
+                              - S3
+                          type:
+                            description: Whether the artifact is a file or a directory. A directory is stored as a tar.gz archive.
+                            type: string
+                            enum:
+                              - File
+                              - Directory
+                          location:
+                            description: Where the artifact is stored. Exactly one field must be set, and it must match `driver`.
+                            type: object
+                            x-kubernetes-validations:
+                              - rule: has(self.filesystem) != has(self.s3)
+                                message: exactly one of filesystem and s3 must be set
+                            properties:
+                              filesystem:
+                                description: Location of the artifact in a filesystem store.
+                                type: object
+                                required:
+                                  - path
+                                properties:
+                                  path:
+                                    description: Path of the artifact, relative to the root of the store.
+                                    type: string
+                                    pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    minLength: 1
+                                    maxLength: 4096
+                                  volumeClaimName:
+                                    description: Name of the PersistentVolumeClaim that holds the store.
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                              s3:
+                                description: Location of the artifact in an S3 store.
+                                type: object
+                                required:
+                                  - bucket
+                                  - key
+                                properties:
+                                  bucket:
+                                    description: Name of the bucket.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 255
+                                  key:
+                                    description: Key of the object.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 4096
+                          sizeBytes:
+                            description: Size of the stored artifact in bytes.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                          digest:
+                            description: SHA-256 digest of the stored artifact.
+                            type: string
+                            pattern: ^sha256:[0-9a-f]{64}$
+                            maxLength: 71
+                          contentType:
+                            description: Media type of the artifact.
+                            type: string
+                            maxLength: 255
+                          executable:
+                            description: Whether the file was executable. The executable bit is restored when the artifact is downloaded.
+                            type: boolean
+                          modifiedAt:
+                            description: Modification time of the file. It is restored when the artifact is downloaded.
+                            type: string
+                            format: date-time
+                          createdAt:
+                            description: Time at which the artifact was stored.
+                            type: string
+                            format: date-time
+                          retentionSeconds:
+                            description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                            type: integer
+                            format: int64
+                            minimum: 1
                 snapshotRef:
                   description: Snapshot of the Workflows and Actions that the run uses.
                   type: object

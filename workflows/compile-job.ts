@@ -53,6 +53,7 @@ export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work
     ancestors: ancestorsOf(id, graph),
     dependents: graph.dependents.get(id) ?? [],
     ...(job.undoes && { undoes: job.undoes }),
+    ...(job.source && { source: job.source }),
     ...common,
     ...group,
     env,

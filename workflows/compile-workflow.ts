@@ -21,6 +21,7 @@ import { plainTriggers } from "./plain/triggers.ts";
 import { type Compiled, gateOf, type JobPlan, type StepPlan, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
 import { withSizeLimits } from "./run-size.ts";
 import { scheduleErrors } from "./scheduled-run.ts";
+import { compileSource, jobSourceErrors } from "./source.ts";
 import { stepKind } from "./steps/kinds.ts";
 import type { Uses } from "./uses.ts";
 import { compileWebhook } from "./webhook-trigger.ts";
@@ -100,6 +101,7 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
     ...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(where.path, "on", "schedule", at))),
   );
   if (on.webhook) compileWebhook(on.webhook, inputs, where.path, errors);
+  const source = compileSource(spec, where.path, errors);
   const context = {
     jobs,
     graph,
@@ -114,7 +116,7 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
     const job = jobs[id];
     if (job === undefined) continue;
     const { plan, errors: problems } = yield* compileJob(id, job, context);
-    errors.push(...problems);
+    errors.push(...problems, ...jobSourceErrors(source, plan));
     plans.set(id, plan);
   }
   const { texts: outputs, errors: outputErrors } = compileOutputs(
@@ -137,7 +139,7 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
   return errors.length > 0
     ? { ok: false, errors }
     : withSizeLimits(
-        { ok: true, plan: { order: graph.order, jobs: plans, env, inputs, outputs, artifactOutputs, ...head } },
+        { ok: true, plan: { order: graph.order, jobs: plans, env, inputs, outputs, artifactOutputs, source, ...head } },
         path,
       );
 }

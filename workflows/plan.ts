@@ -1,4 +1,5 @@
 import type { FieldError } from "#api/field-error.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { GithubCaller, WorkflowGithub } from "#api/kinds/github.ts";
 import type { Approvers, JobBatch, JobSpec } from "#api/kinds/job.ts";
@@ -209,12 +210,19 @@ export interface JobPlan {
   readonly retry?: RetryPlan;
   readonly strategy?: StrategyPlan;
   readonly concurrency?: ConcurrencyPlan;
+  /** By default, the job gets the workflow's source with its packages. */
+  readonly source?: JobSpec["source"];
   readonly work: StepsWork | WorkflowWork | BatchWork;
   /** The keys of a GitHub job that are evaluated when the job or its steps run. */
   readonly github?: JobForm;
 }
 
 export type GithubPlan = Omit<WorkflowGithub, "workflow"> & { readonly workflow: WorkflowForm };
+
+/** The files that the jobs of a workflow start with. */
+export interface SourcePlan {
+  readonly artifact?: ArtifactRef;
+}
 
 /** A compiled workflow. Keep it as long as its source spec. */
 export interface WorkflowPlan {
@@ -225,6 +233,7 @@ export interface WorkflowPlan {
   readonly env: EnvPlan;
   readonly inputs: ReadonlyMap<string, InputPlan>;
   readonly concurrency?: ConcurrencyPlan;
+  readonly source?: SourcePlan | undefined;
   /** The display name of a run. */
   readonly runName?: Template;
   /** The default for a run's `spec.timeout`. */

@@ -8,6 +8,7 @@ import { itemSettings } from "./chunk.ts";
 import { Limits } from "./limits.ts";
 import { IdentityRequest } from "./program-identity.ts";
 import { backoffFields, ExitCodes } from "./retry.ts";
+import { JobSource } from "./workflow-source.ts";
 
 /** The pattern for job IDs and step names. */
 export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
@@ -383,6 +384,7 @@ export const JobSpec = Type.Object(
         { description: "Resources that the job reserves, and limits on what it can use." },
       ),
     ),
+    source: Type.Optional(JobSource),
     identity: Type.Optional(IdentityRequest),
     isolation: Type.Optional(
       Enum(["Pod", "None"], {

@@ -17,10 +17,10 @@ import {
   ObjectName,
   ObservedGeneration,
   onCreation,
+  patterns,
   Quantity,
   reasonAndMessage,
   Time,
-  WorkingPath,
 } from "../schema.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
 import { ChunkReport } from "./chunk.ts";
@@ -170,7 +170,18 @@ export function KeyRef(description: string) {
 
 export const RunArtifactInput = Type.Object({
   ref: ArtifactRef,
-  path: WorkingPath("Destination path of the artifact, relative to the working directory."),
+  path: Type.String({
+    description: "Destination path of the artifact, relative to the working directory.",
+    minLength: 1,
+    maxLength: 4096,
+    pattern: patterns.inputPath,
+  }),
+  initial: Type.Optional(
+    Type.Boolean({
+      description:
+        "If true, the artifact has the initial files of the working directory. A workspace gets them only once, so later Runs and attempts keep any changes. The input must be the first input, a directory, and have the path `.`.",
+    }),
+  ),
 });
 export type RunArtifactInput = Static<typeof RunArtifactInput>;
 

@@ -22,6 +22,7 @@ import { GithubCaller, WorkflowRunGithub } from "./github.ts";
 import { HistoryFields } from "./history.ts";
 import { Jobs } from "./job.ts";
 import { SaveReason, WorkspaceArchive } from "./persistent-workspace.ts";
+import { RunSources } from "./workflow-source.ts";
 
 export type { JobPhase, StepPhase, WorkflowRunPhase } from "../workflow-phases.ts";
 export { jobPhases, stepPhases };
@@ -591,6 +592,7 @@ export const WorkflowRunStatus = Type.Object(
         },
       ),
     ),
+    sources: Type.Optional(RunSources),
     snapshotRef: Type.Optional(
       Type.Object(
         { name: ObjectName("Name of the ControllerRevision.") },

@@ -15,6 +15,7 @@ import {
   scalarInputTypes,
   workflowInputTypes,
 } from "./job.ts";
+import { WorkflowSource } from "./workflow-source.ts";
 
 export const WorkflowSpec = Type.Object(
   {
@@ -26,6 +27,7 @@ export const WorkflowSpec = Type.Object(
       from: Type.Optional(Expression("Artifact to return, as `jobs.JOB.artifacts.NAME`.", 512)),
     }),
     env: Env(),
+    source: Type.Optional(WorkflowSource),
     jobs: Jobs("Jobs of the Workflow, by ID."),
     on: Type.Optional(
       AnyValue({

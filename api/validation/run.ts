@@ -1,6 +1,7 @@
 import { isReservedVariable } from "../environment.ts";
 import type { FieldError } from "../field-error.ts";
-import type { Run } from "../kinds/run.ts";
+import { initialPath } from "../initial-input.ts";
+import type { Run, RunArtifactInput } from "../kinds/run.ts";
 import { checkRelativePath, overlappingPaths, withoutDotPrefix } from "../paths.ts";
 import { checkAmounts, checkLimits } from "./amounts.ts";
 import { checkBackoff, checkDuration } from "./duration.ts";
@@ -44,7 +45,7 @@ export const runPaths: Rule<Run> = ({ spec }) => {
   return [
     ...checkPath("spec.source.inlinePath", spec.source?.inlinePath),
     ...checkPath("spec.mode.task.entrypoint", spec.mode?.task?.entrypoint),
-    ...inputs.flatMap(({ path }, index) => checkPath(`spec.artifactInputs[${index}].path`, path)),
+    ...inputs.flatMap(checkInput),
     ...overlappingPaths(inputs.map(({ path }) => path)).map(([twin, index]) =>
       duplicate(
         `spec.artifactInputs[${index}].path`,
@@ -54,6 +55,14 @@ export const runPaths: Rule<Run> = ({ spec }) => {
     ),
   ];
 };
+
+function checkInput({ ref, path, initial }: RunArtifactInput, index: number): FieldError[] {
+  const field = `spec.artifactInputs[${index}]`;
+  if (!initial) return checkPath(`${field}.path`, path);
+  if (index === 0 && ref.type === "Directory" && path === initialPath) return [];
+  const message = `an initial input must be the first input, a directory, and have the path "${initialPath}"`;
+  return [invalid(`${field}.initial`, message, "Change the input, or remove initial.")];
+}
 
 function checkPath(field: string, path: string | undefined): FieldError[] {
   const violation = path === undefined ? undefined : checkRelativePath(withoutDotPrefix(path));

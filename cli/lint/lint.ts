@@ -12,6 +12,7 @@ import { gateConditionWarnings } from "#workflows/gate-conditions.ts";
 import type { Where } from "#workflows/plan.ts";
 import { programWarnings } from "#workflows/program-inputs.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
+import { withPlaceholderSource } from "#workflows/source.ts";
 import { stringConditionWarnings } from "#workflows/string-conditions.ts";
 import { unquotedWarnings } from "#workflows/unquoted.ts";
 import { isBuiltInRuntime } from "../local/runtimes.ts";
@@ -62,12 +63,20 @@ async function admit(manifest: Manifest, client: Client): Promise<Manifest | Pro
       .create({ metadata: { name: namespace } })
       .catch(ifThere);
   try {
-    const stored = await client.of(resource).create(object, { fieldValidation: "Strict" });
+    const stored = await client.of(resource).create(asUploaded(manifest), { fieldValidation: "Strict" });
     return { ...manifest, object: { ...object, ...stored, metadata: object.metadata } };
   } catch (error) {
     // The namespace may have been created for an earlier object. Duplicates were reported when the files were read.
     return isAlreadyExists(error) ? manifest : rejectionProblems(manifest, error);
   }
+}
+
+/** Admission rejects `source.path`, which krt replaces when it uploads the folder. */
+function asUploaded({ resource, object }: Manifest): Manifest["object"] {
+  const { spec } = object as Partial<Workflow>;
+  if (resource.kind !== workflows.kind || !spec) return object;
+  const workflow = { ...object, spec: withPlaceholderSource(spec) };
+  return workflow;
 }
 
 function ifThere(error: unknown): undefined {

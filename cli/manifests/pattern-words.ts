@@ -12,6 +12,7 @@ const words: ReadonlyMap<string, string> = new Map([
   ],
   [patterns.label, "Use only lowercase letters, digits and hyphens, and start and end with a letter or digit."],
   [patterns.relativePath, 'Use a relative path with no empty, "." or ".." segments.'],
+  [patterns.inputPath, 'Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.'],
   [patterns.workingPath, 'Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.'],
   [
     identifierPattern,

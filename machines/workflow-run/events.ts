@@ -1,4 +1,5 @@
 import type { ActionHistoryEntry, AppliedAction, JobStatus, Trigger } from "#api/kinds/workflow-run.ts";
+import type { RunSources } from "#api/kinds/workflow-source.ts";
 import type { OutputsFailedReason } from "../job/status.ts";
 import type { ParentEnding } from "./parent.ts";
 import type * as updates from "./status.ts";
@@ -12,6 +13,7 @@ export type WorkflowRunEvent =
       type: "START";
       jobs: readonly string[];
       snapshotRef?: string;
+      sources?: RunSources;
       ttlSecondsAfterFinished?: number;
       displayName?: string;
       trigger?: Trigger;

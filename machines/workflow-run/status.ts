@@ -9,6 +9,7 @@ import type {
   Trigger,
   WorkflowRunStatus,
 } from "#api/kinds/workflow-run.ts";
+import type { RunSources } from "#api/kinds/workflow-source.ts";
 import type { Condition } from "#api/meta.ts";
 import type { Reason } from "#api/reasons.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
@@ -58,19 +59,21 @@ export function start(
   begin: {
     jobs: readonly string[];
     snapshotRef?: string;
+    sources?: RunSources;
     ttlSecondsAfterFinished?: number;
     displayName?: string;
     trigger?: Trigger;
     now: number;
   },
 ): WorkflowRunFields {
-  const { snapshotRef, ttlSecondsAfterFinished, displayName, trigger, now } = begin;
+  const { snapshotRef, sources, ttlSecondsAfterFinished, displayName, trigger, now } = begin;
   const jobs = Object.fromEntries(begin.jobs.map((id) => [id, newJob()]));
   return {
     ...fields,
     attempt: fields.attempt ?? 1,
     ...(displayName && { displayName: clip(displayName, 256) }),
     ...(trigger && { trigger }),
+    ...(sources && { sources }),
     ...(snapshotRef !== undefined && { snapshotRef: { name: snapshotRef } }),
     ...(ttlSecondsAfterFinished !== undefined && { ttlSecondsAfterFinished }),
     startTime: timestamp(now),

@@ -16,6 +16,17 @@ export async function fileDigest(files: Files, path: string): Promise<string> {
   }
 }
 
+/** Returns whether two paths are equal files or equal directories. A path that cannot be read counts as different. */
+export async function sameContent(files: Files, one: string, other: string, limits: TreeLimits): Promise<boolean> {
+  try {
+    if ((await files.stat(one))?.kind === "Directory") return await sameTree(files, one, other, limits);
+    return (await fileDigest(files, one)) === (await fileDigest(files, other));
+  } catch (error) {
+    if (isFilesError(error)) return false;
+    throw error;
+  }
+}
+
 /** Returns whether two directories have the same names and contents. A directory that cannot be compared counts as different. */
 export async function sameTree(files: Files, one: string, other: string, limits: TreeLimits): Promise<boolean> {
   const alike = async (compared: Compared): Promise<boolean> => {

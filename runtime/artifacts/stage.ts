@@ -2,12 +2,17 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { type FileInfo, type Files, FilesError } from "#files/port.ts";
-import { type ClaimSpace, type ReserveSpace, unlimitedSpace } from "#files/space.ts";
+import { type ClaimSpace, unlimitedSpace } from "#files/space.ts";
 import { download } from "#runtime/artifacts/download.ts";
-import type { TreeLimits } from "#runtime/artifacts/limits.ts";
-import { fileDigest, sameTree } from "#runtime/artifacts/same-content.ts";
+import {
+  addMissingEntries,
+  stageInitialFiles,
+  type UnpackOptions,
+  unpackDirectory,
+} from "#runtime/artifacts/initial-files.ts";
+import { fileDigest, sameContent, sameTree } from "#runtime/artifacts/same-content.ts";
 import { noteStaged, stagedBy } from "#runtime/artifacts/staged-record.ts";
-import { executableMode, stagedFileMode, unpackTarGz } from "#runtime/artifacts/unpack.ts";
+import { executableMode, stagedFileMode } from "#runtime/artifacts/unpack.ts";
 import {
   ArtifactInvalidError,
   ArtifactMissingError,
@@ -21,9 +26,11 @@ export interface ArtifactInput {
   readonly ref: ArtifactRef;
   /** Destination, relative to the working directory. */
   readonly path: string;
+  /** Whether the artifact has the initial files of the working directory. */
+  readonly initial?: boolean;
 }
 
-export interface StageRequest {
+export interface StageRequest extends UnpackOptions {
   readonly inputs: readonly ArtifactInput[];
   readonly layout: RunLayout;
   /**
@@ -31,9 +38,6 @@ export interface StageRequest {
    * is the same for all attempts of a step. For a Run without a workflow, it is the Run's UID.
    */
   readonly owner: string;
-  readonly limits: TreeLimits;
-  readonly signal?: AbortSignal;
-  readonly reserve?: ReserveSpace;
 }
 
 /** An input cannot be staged, and the message names it. The Run fails permanently with the reason ArtifactInputFailed. */
@@ -55,7 +59,9 @@ export async function stageInputs(
 ): Promise<void> {
   const taken = new Set<string>();
   for (const [index, input] of request.inputs.entries()) {
-    const what = `spec.artifactInputs[${index}] ("${input.ref.name}" to "${input.path}")`;
+    const what = input.initial
+      ? `the initial files of the working directory (artifact "${input.ref.name}")`
+      : `spec.artifactInputs[${index}] ("${input.ref.name}" to "${input.path}")`;
     const path = withoutDotPrefix(input.path);
     const incoming = `${request.layout.inputs}/${index}`;
     try {
@@ -67,7 +73,9 @@ export async function stageInputs(
       if (taken.has(path))
         throw new ArtifactInvalidError("another artifact input has the same path; choose a different path");
       taken.add(path);
-      await stageOne(files, store, request, { ref: input.ref, path }, incoming);
+      await files.remove(incoming);
+      if (input.initial) await stageInitialFiles(files, store, input.ref, incoming, request);
+      else await stageOne(files, store, request, { ref: input.ref, path }, incoming);
     } catch (error) {
       throw inputError(what, error);
     } finally {
@@ -79,16 +87,22 @@ export async function stageInputs(
 async function stageOne(
   files: Files,
   store: ArtifactStore,
-  { layout, owner, limits, signal, reserve = unlimitedSpace }: StageRequest,
+  request: StageRequest,
   { ref, path }: ArtifactInput,
   incoming: string,
 ): Promise<void> {
+  const { layout, owner, limits, signal, reserve = unlimitedSpace } = request;
   const violation = checkRelativePath(path);
   if (violation !== undefined) throw new ArtifactInvalidError(`${violation.message}; ${violation.advice}`);
   const destination = `${layout.workingDirectory}/${path}`;
   const existing = await files.stat(destination);
   const isOwned = existing !== undefined && (await stagedBy(files, layout.staged, path, owner));
-  if (existing !== undefined && !isOwned) {
+  const original = existing && (await originalOf(files, store, request, path, `${incoming}/initial`));
+  // A project can contain a placeholder or an old result at the destination. Replacing it loses no work.
+  const isUnchanged =
+    existing?.kind === ref.type && original !== undefined && (await sameContent(files, original, destination, limits));
+  const isProtected = existing !== undefined && !isOwned && !isUnchanged;
+  if (isProtected) {
     if (existing.kind !== ref.type) throw occupied(existing);
     if (ref.type === "File") {
       if (existing.sizeBytes === ref.sizeBytes && (await fileDigest(files, destination)) === ref.digest) return;
@@ -96,18 +110,14 @@ async function stageOne(
     }
   }
 
-  await files.remove(incoming);
   await files.makeDirectory(incoming);
   const complete = `${incoming}/received`;
   if (ref.type === "File") {
     await reserve(ref.sizeBytes, (claim) => receive(files, store, ref, complete, { signal, claim }));
   } else {
-    await files.makeDirectory(complete, 0o750);
-    // It is unpacked while it downloads, because a copy of the archive would need as much space again.
-    await reserve(ref.sizeBytes, (claim) =>
-      download(store, ref, signal, (bytes) => unpackTarGz(files, bytes, complete, limits, { claim })),
-    );
-    if (existing !== undefined && !isOwned) {
+    await unpackDirectory(files, store, ref, complete, request);
+    if (original !== undefined) await addMissingEntries(files, original, complete, limits);
+    if (isProtected) {
       if (await sameTree(files, complete, destination, limits)) return;
       throw occupied(existing);
     }
@@ -117,6 +127,20 @@ async function stageOne(
   await noteStaged(files, layout.staged, path, owner); // record it first, so that its owner is known after a crash
   if (existing !== undefined) await files.rename(destination, `${incoming}/old`);
   await files.rename(complete, destination);
+}
+
+/** Unpacks the Run's initial files again, if it has any, and returns the location of `path` in that copy. */
+async function originalOf(
+  files: Files,
+  store: ArtifactStore,
+  request: StageRequest,
+  path: string,
+  scratch: string,
+): Promise<string | undefined> {
+  const [first] = request.inputs;
+  if (!first?.initial) return undefined;
+  await unpackDirectory(files, store, first.ref, scratch, request);
+  return `${scratch}/${path}`;
 }
 
 type StoredRef = Omit<ArtifactRef, "name" | "type">;

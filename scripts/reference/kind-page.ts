@@ -115,6 +115,7 @@ const patternWords: ReadonlyMap<string, string> = new Map([
   [patterns.label, "a DNS label"],
   [patterns.dataKey, "letters, digits, `-`, `_` and `.`, not starting with `..`"],
   [patterns.relativePath, "a relative path without `.` or `..` segments"],
+  [patterns.inputPath, "a relative path without `..`, which may start with `./`"],
   [patterns.workingPath, "a relative path without `..`, which may start with `./`"],
 ]);
 

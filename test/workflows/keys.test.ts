@@ -19,6 +19,8 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
     "WorkflowAction.stop.message",
   ],
   "only affects how one script is executed": [
+    "Workflow.source",
+    "job.source",
     "Workflow.defaults",
     "job.defaults",
     "job.resources.limits",

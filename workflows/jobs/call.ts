@@ -15,6 +15,7 @@ export const callJob: JobKind<WorkflowWork> = {
     "runs-on": "Remove it. Each job in the called Workflow sets its own runs-on.",
     env: "Pass values in `with`. The called Workflow has its own env.",
     outputs: "Remove it. The job gets its outputs from the called Workflow.",
+    source: "Remove it. A called Workflow gets only the source that it declares.",
     identity: "Set identity on the jobs of the called Workflow.",
     isolation: "Set isolation on the jobs of the called Workflow.",
     resources: "Set resources on the jobs of the called Workflow.",

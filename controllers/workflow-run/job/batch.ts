@@ -19,6 +19,7 @@ import type { BatchWork } from "#workflows/plan.ts";
 import { runtimeName } from "#workflows/runtime-name.ts";
 import { compileScript } from "#workflows/script/compile-script.ts";
 import { languageOf, runtimeLanguage } from "#workflows/script/language.ts";
+import { checkSourceStore, sourceInputs } from "#workflows/source.ts";
 import { inputSources } from "../run/input-sources.ts";
 import type { BuiltChild, ChildKind, ChildResult, NotBuilt } from "./child-kind.ts";
 import { envOf, type JobContext, jobValuesOf } from "./context.ts";
@@ -82,6 +83,9 @@ function buildBatch(
   if (language === undefined) {
     return { ok: false, message: `Runtime ${runtime.value} does not exist`, waitsForRuntime: true };
   }
+  const mismatch = checkSourceStore(context, found && { name: runtime.value, spec: found.spec });
+  if (mismatch !== undefined) return { ok: false, ...mismatch };
+  const artifactInputs = sourceInputs(context);
   const shell = work.pipefail && language === "bash" ? language : undefined;
   const compiled = compileScript({ text: work.run, expressions: [] }, language, "batch.run", { shell });
   if (!compiled.ok) return { ok: false, message: formatErrors(compiled.errors) };
@@ -96,6 +100,7 @@ function buildBatch(
       ...(sized.resources && { resources: sized.resources }),
       runtime: runtime.value,
       source: { inline: compiled.script.source },
+      ...(artifactInputs.length > 0 && { artifactInputs }),
       ...(items && { items }),
       ...(variables.length > 0 && { env: variables }),
     },

@@ -10,6 +10,7 @@ import { formatDuration } from "#util/duration.ts";
 import { checkStores, resolveArtifacts } from "#workflows/artifacts.ts";
 import { stepsOf } from "#workflows/plan.ts";
 import { stepCount } from "#workflows/run-size.ts";
+import { checkSourceStore } from "#workflows/source.ts";
 import { observeRefusal, observeTaken, type Requested } from "../children/observe.ts";
 import { stepBytes } from "../status/budget.ts";
 import { observeStopping, observeSuspension } from "../step/cleanup.ts";
@@ -125,7 +126,10 @@ function missingPart(context: JobContext): StartError | undefined {
   const artifacts = resolveArtifacts(job, jobs, jobValuesOf(context));
   if (!artifacts.ok) return { reason: artifacts.reason, message: artifacts.message };
   const ownerOf = (name: string) => storeOwner(context.runtimeOf(name));
-  return checkStores(job, ownerOf(runtime.value), plan.jobs, ownerOf, artifacts.inputs.values());
+  const consumer = ownerOf(runtime.value);
+  return (
+    checkSourceStore(context, consumer) ?? checkStores(job, consumer, plan.jobs, ownerOf, artifacts.inputs.values())
+  );
 }
 
 function exceededBudget({ job, instance, runBudget }: JobContext): StartError | undefined {

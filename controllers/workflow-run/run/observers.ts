@@ -10,6 +10,7 @@ import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
 import { resolveArtifactOutputs } from "#workflows/passed-artifacts.ts";
+import { storedSources } from "#workflows/source.ts";
 import { jobValues } from "#workflows/values.ts";
 import { whySuperseded } from "../concurrency/memberships.ts";
 import { allOwned, planIn, type RunContext, valuesOf } from "./context.ts";
@@ -60,6 +61,7 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
     if (source.kind !== "plan" || !source.compiled.ok || name?.ok === false) return undefined;
     const { compiled, snapshotRef } = source;
     const trigger = valuesOf(context).dialect?.trigger();
+    const sources = storedSources(context.run.spec.workflowRef?.name ?? "", compiled.plan);
     // A called run is deleted with its caller, which still needs its results.
     const ttlSecondsAfterFinished = ownerOf(context.run) ? undefined : compiled.plan.ttlSecondsAfterFinished;
     return {
@@ -67,6 +69,7 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
       ...(name && { displayName: name.value }),
       ...(snapshotRef && { snapshotRef }),
       ...(ttlSecondsAfterFinished !== undefined && { ttlSecondsAfterFinished }),
+      ...(sources.length > 0 && { sources }),
       ...(trigger && { trigger }),
       now,
     };

@@ -4,6 +4,7 @@ import type { ContextValues } from "#workflows/expressions/evaluate.ts";
 import { literalValues } from "#workflows/literal-values.ts";
 import { chainOf, type StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
+import { sourceInputs } from "#workflows/source.ts";
 import { untrustedText } from "#workflows/webhook-text.ts";
 import { jobValuesOf } from "../job/context.ts";
 import { stepResources } from "../job/resources.ts";
@@ -64,7 +65,8 @@ export function buildRun(context: StepContext): ChildRunResult {
   };
   const artifacts = resolveArtifacts(job, jobs, jobValuesOf(context));
   if (!artifacts.ok) return artifacts;
-  const listed = isFirstToRun(context) ? (artifacts.inputs.get((parent ?? step).name) ?? []) : [];
+  const downloads = isFirstToRun(context) ? (artifacts.inputs.get((parent ?? step).name) ?? []) : [];
+  const listed = [...sourceInputs(context), ...downloads];
   const built = stepRunners[step.work.kind]?.runSpec(context, step.work, runtime.value);
   if (built !== undefined) {
     if (!built.ok) return built;

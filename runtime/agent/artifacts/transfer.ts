@@ -1,10 +1,12 @@
 import { secondsPerDay } from "#api/artifact-retention.ts";
+import { initialInputOf } from "#api/initial-input.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { deadlineOf, silenceMs } from "#api/runs.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { collectArtifacts } from "#runtime/artifacts/collect.ts";
+import { hasInitialFiles } from "#runtime/artifacts/initial-files.ts";
 import type { Retention } from "#runtime/artifacts/retention.ts";
 import { ArtifactInputError, stageInputs } from "#runtime/artifacts/stage.ts";
 import { withStallTimeout } from "#runtime/artifacts/stall-timeout.ts";
@@ -41,6 +43,7 @@ export async function stage(
   const { artifactInputs: inputs = [] } = run.spec;
   // The saved files of a paused session already contain the inputs.
   if (inputs.length === 0 || run.status?.snapshot !== undefined) return { type: "STAGED" };
+  if (await isAlreadyStaged(deps, run, layout)) return { type: "STAGED" };
   const request = {
     inputs,
     layout,
@@ -59,6 +62,14 @@ export async function stage(
     if (error instanceof ArtifactInputError) return { type: "FAILED", reason: "ArtifactInputFailed", message };
     throw error;
   }
+}
+
+/** Most steps of a job have nothing to download, and must not wait behind the transfers of other Runs. */
+async function isAlreadyStaged({ files }: AgentDeps, { spec }: Run, layout: RunLayout): Promise<boolean> {
+  const initial = initialInputOf(spec);
+  if (initial === undefined || spec.artifactInputs?.length !== 1) return false;
+  // Staging reads the record again, and reports the error.
+  return hasInitialFiles(files, layout, initial.ref).catch(() => false);
 }
 
 /**

@@ -46,6 +46,9 @@ export function* compileGithub(
   uses: Uses,
 ): Work<Compiled<WorkflowPlan>> {
   const errors = unusedFields(spec, ["env", "defaults", "concurrency", "run-name"], path, "github.workflow");
+  if (spec.source !== undefined) {
+    errors.push(forbidden(under(path, "source"), "a GitHub workflow cannot have a source", "Use actions/checkout."));
+  }
   const jobsPath = under(path, "jobs");
   const count = JSON.stringify([spec.jobs, github.workflow]).split("${{").length - 1;
   if (count > limits.expressionsInWorkflow) {

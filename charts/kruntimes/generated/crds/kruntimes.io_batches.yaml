@@ -651,9 +651,12 @@ spec:
                       path:
                         description: Destination path of the artifact, relative to the working directory.
                         type: string
-                        pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                        pattern: ^(\.|(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*)$
                         minLength: 1
                         maxLength: 4096
+                      initial:
+                        description: If true, the artifact has the initial files of the working directory. A workspace gets them only once, so later Runs and attempts keep any changes. The input must be the first input, a directory, and have the path `.`.
+                        type: boolean
                 resources:
                   description: Named resources that the Run reserves while it runs, such as `runs` or a number of licenses, and limits on what it can use.
                   type: object

@@ -807,9 +807,12 @@ spec:
                       path:
                         description: Destination path of the artifact, relative to the working directory.
                         type: string
-                        pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                        pattern: ^(\.|(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*)$
                         minLength: 1
                         maxLength: 4096
+                      initial:
+                        description: If true, the artifact has the initial files of the working directory. A workspace gets them only once, so later Runs and attempts keep any changes. The input must be the first input, a directory, and have the path `.`.
+                        type: boolean
                 affinity:
                   description: Rules for scheduling this Run relative to other Runs.
                   type: object

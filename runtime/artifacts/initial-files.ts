@@ -1,0 +1,95 @@
+/** The initial files of a working directory, such as the source of a Workflow. */
+
+import { initialPath } from "#api/initial-input.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { RunLayout } from "#files/layout.ts";
+import { type Files, isFilesError } from "#files/port.ts";
+import { type ReserveSpace, unlimitedSpace } from "#files/space.ts";
+import { download } from "#runtime/artifacts/download.ts";
+import type { TreeLimits } from "#runtime/artifacts/limits.ts";
+import { sameContent } from "#runtime/artifacts/same-content.ts";
+import { noteStaged, stagedBy } from "#runtime/artifacts/staged-record.ts";
+import { unpackTarGz } from "#runtime/artifacts/unpack.ts";
+import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
+
+export interface UnpackOptions {
+  readonly limits: TreeLimits;
+  readonly signal?: AbortSignal;
+  readonly reserve?: ReserveSpace;
+}
+
+/** Downloads and verifies a directory artifact. `directory` must be missing or empty. After an error, the caller removes it. */
+export async function unpackDirectory(
+  files: Files,
+  store: ArtifactStore,
+  ref: ArtifactRef,
+  directory: string,
+  { limits, signal, reserve = unlimitedSpace }: UnpackOptions,
+): Promise<void> {
+  await files.makeDirectory(directory, 0o750);
+  // It is unpacked while it downloads, because a copy of the archive would need as much space again.
+  await reserve(ref.sizeBytes, (claim) =>
+    download(store, ref, signal, (bytes) => unpackTarGz(files, bytes, directory, limits, { claim })),
+  );
+}
+
+/** The record is saved with the workspace, so it follows a move. Without a workspace, every attempt starts with no files. */
+export async function hasInitialFiles(files: Files, layout: RunLayout, { digest }: ArtifactRef): Promise<boolean> {
+  return layout.workspace !== undefined && (await stagedBy(files, layout.staged, initialPath, digest));
+}
+
+/**
+ * Fills the working directory, unless an earlier Run has done so. It never replaces a file. Each entry arrives complete, and
+ * the record is written last, so the next call finishes an interrupted call.
+ *
+ * @param scratch a missing directory, which the caller removes
+ */
+export async function stageInitialFiles(
+  files: Files,
+  store: ArtifactStore,
+  ref: ArtifactRef,
+  scratch: string,
+  options: UnpackOptions & { readonly layout: RunLayout },
+): Promise<void> {
+  const { layout, limits, signal } = options;
+  if (await hasInitialFiles(files, layout, ref)) return;
+  await unpackDirectory(files, store, ref, scratch, options);
+  for (const { name } of await files.list(scratch, limits.entries)) {
+    signal?.throwIfAborted();
+    const received = `${scratch}/${name}`;
+    const destination = `${layout.workingDirectory}/${name}`;
+    if ((await files.stat(destination)) === undefined) {
+      await files.rename(received, destination);
+    } else if (!(await sameContent(files, received, destination, limits))) {
+      throw new ArtifactInvalidError(
+        `"${name}" already exists with different content; remove it, or use a new workspace`,
+      );
+    }
+  }
+  await noteStaged(files, layout.staged, initialPath, ref.digest);
+}
+
+/** Moves the entries that `target` lacks from `original` into it, at every depth. Does nothing unless both are directories. */
+export async function addMissingEntries(
+  files: Files,
+  original: string,
+  target: string,
+  limits: TreeLimits,
+): Promise<void> {
+  if (!(await isDirectory(files, original)) || !(await isDirectory(files, target))) return;
+  for (const { name } of await files.list(original, limits.entries)) {
+    const from = `${original}/${name}`;
+    const to = `${target}/${name}`;
+    if ((await files.stat(to)) === undefined) await files.rename(from, to);
+    else await addMissingEntries(files, from, to, limits);
+  }
+}
+
+async function isDirectory(files: Files, path: string): Promise<boolean> {
+  try {
+    return (await files.stat(path))?.kind === "Directory";
+  } catch (error) {
+    if (isFilesError(error, "WrongKind")) return false; // a parent is a file
+    throw error;
+  }
+}
