@@ -37,6 +37,8 @@ export const agentVersions = {
   savedWorkspaces: 7,
   /** Restores version 2 of saved workspaces. */
   exactWorkspaces: 8,
+  /** Stores and sweeps the sources of Workflows. */
+  sourceUploads: 8,
   /** Keeps the included store running for a workspace whose save is only expected. */
   expectedSaves: 8,
   /** Keeps a copy of each log in the Pod even if the Runtime stores no logs. */

@@ -8,6 +8,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { ArtifactRef } from "./kinds/artifact-ref.ts";
+import { Enum } from "./schema.ts";
 
 export const uploadsGroup = "uploads.kruntimes.io";
 export const uploadsVersion = "v1alpha1";
@@ -52,6 +53,11 @@ export type UploadRef = Static<typeof UploadRef>;
 export const UploadRequest = Type.Object(
   {
     ...UploadRef.properties,
+    purpose: Type.Optional(
+      Enum(["WorkflowSource"], {
+        description: "Set this field in every request of an upload that becomes the `source.artifact` of a Workflow.",
+      }),
+    ),
     part: Type.Optional(
       Type.Object(
         {

@@ -4,6 +4,7 @@ import { CliError, errorLines } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { rethrowWithInputAdvice } from "../inputs/set-inputs.ts";
 import { ManifestError } from "../manifests/problem.ts";
+import { readSources } from "../manifests/sources.ts";
 import type { View } from "../progress/view.ts";
 import { clusterLog, keptLines } from "./kept.ts";
 import { type PrepareOptions, prepare } from "./prepare.ts";
@@ -23,6 +24,7 @@ export async function execute(
   env: Environment,
 ): Promise<ExitCode> {
   const plan = await prepare(paths, options, env);
+  const sources = await readSources(options.list ? [] : plan.definitions, env);
   if (options.list || options.dryRun) {
     const { dryRunLines, listLines } = await import("./preview.ts");
     env.out.write(lines(options.list ? listLines(plan) : await dryRunLines(plan, env).catch(rethrowWithInputAdvice)));
@@ -33,7 +35,9 @@ export async function execute(
   const log = await env.openLogFile(clusterLog(directory), options.verbose);
   let view: View | undefined;
   try {
-    const result = await runPlan(plan, directory, options, env, log.logger).catch(rethrowWithInputAdvice);
+    const result = await runPlan(plan, directory, { ...options, sources }, env, log.logger).catch(
+      rethrowWithInputAdvice,
+    );
     view = result.view;
     if (result.problem !== undefined) env.err.write(lines(errorLines(result.problem)));
     return result.code;

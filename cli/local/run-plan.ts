@@ -13,6 +13,7 @@ import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { apply } from "../manifests/apply.ts";
 import type { Plan } from "../manifests/plan.ts";
+import type { Sources } from "../manifests/sources.ts";
 import { LiveDisplay } from "../progress/live.ts";
 import { PlainDisplay } from "../progress/plain.ts";
 import { isSuccess, type View } from "../progress/view.ts";
@@ -30,6 +31,8 @@ export interface RunOptions {
   readonly verbose: boolean;
   /** The time limit for all runs, measured from their start. */
   readonly timeoutMs: number;
+  /** The packed folders of the Workflows. */
+  readonly sources?: Sources;
 }
 
 export interface Result {
@@ -85,7 +88,7 @@ async function inCluster(
     const fresh = once.take(record);
     if (fresh !== undefined) take(fresh);
   });
-  const created = await apply(plan, cluster.client);
+  const created = await apply(plan, cluster.client, options.sources);
   const orderOf = jobOrders(plan, created.workflowRuns);
   const live = out.isTerminal && !options.verbose;
   const display = live ? new LiveDisplay(out, clock, orderOf) : new PlainDisplay(out, clock);

@@ -8,16 +8,26 @@ import type { Manifest } from "./manifest.ts";
 import { type Plan, withUploads } from "./plan.ts";
 import { ManifestError, type Problem } from "./problem.ts";
 import { rejectionProblems } from "./rejection.ts";
+import type { Sources } from "./sources.ts";
 
 /**
  * Creates everything in the order of the plan. Executions are created only when all definitions were accepted.
  *
  * @throws ManifestError with everything that the API server rejected
  */
-export async function apply(plan: Plan, client: Client): Promise<Executions> {
+export async function apply(plan: Plan, client: Client, sources?: Sources): Promise<Executions> {
   await createNamespaces(plan, client);
-  const definitions = await all(plan.definitions, (manifest) => createDefinition(manifest, client));
-  refuse(definitions.problems);
+  const problems: Problem[] = [];
+  for (const manifest of plan.definitions) {
+    const uploaded = await sources?.upload(manifest, client).catch((error: unknown) => {
+      // A Runtime that was rejected is the more useful error.
+      refuse(problems);
+      throw error;
+    });
+    const result = await createDefinition(uploaded ?? manifest, client);
+    if (!result.ok) problems.push(...result.problems);
+  }
+  refuse(problems);
   const executions = await all(plan.executions, (execution) =>
     guarded(execution.manifest, async () =>
       execution.kind === "Run"

@@ -1,3 +1,4 @@
+import { agentVersions } from "#api/agent-version.ts";
 import { checkSchema } from "#api/check-schema.ts";
 import { runtimes } from "#api/resources.ts";
 import { maxInlineArchiveBytes } from "#api/source.ts";
@@ -28,5 +29,8 @@ export async function relayUpload(
     throw new StatusError(failure(409, "Conflict", message));
   }
   const store = describeStore(spec.artifactStore);
-  return askStoreAgent(deps, { namespace, name }, { path: agentUploadPath, store, body, purpose: "accept the upload" });
+  // An older agent would store a source as an ordinary upload, which its sweep deletes.
+  const agentVersion = (body as UploadRequest).purpose && agentVersions.sourceUploads;
+  const request = { path: agentUploadPath, store, agentVersion, body, purpose: "accept the upload" };
+  return askStoreAgent(deps, { namespace, name }, request);
 }

@@ -40,9 +40,16 @@ export function runPath(runUid: string): string {
   return `runs/${runUid}`;
 }
 
+/** Whether a string is the name of a store entry. Uploads and sources are stored like the artifacts of Runs. */
 export function isRunUid(text: string): boolean {
-  return uidPattern.test(text);
+  return uidPattern.test(text) || isSourceEntry(text);
 }
+
+/**
+ * Whether an entry holds the source of a Workflow. Agents up to 0.3.0 do not know which sources are in use. Their sweeps
+ * skip these entries, because a UID has no underscore.
+ */
+export const isSourceEntry = (entry: string): boolean => /^source_[0-9a-f]{1,48}$/.test(entry);
 
 /** The inverse of {@link artifactPath}. It rejects any path which that function would not produce. */
 export function parseArtifactPath(path: string): ArtifactTarget {

@@ -16,11 +16,11 @@ import {
 import { only } from "#stores/streams.ts";
 import { sha256 } from "#util/hash.ts";
 
-const entryOf = (marker: string, kind: "upload" | "parts", key: string): string =>
-  `${kind}-${sha256(marker + key).slice(0, 48)}`;
+const entryOf = (marker: string, prefix: "upload-" | "source_" | "parts-", key: string): string =>
+  `${prefix}${sha256(marker + key).slice(0, 48)}`;
 
 const contentTarget = (marker: string, digest: string): ArtifactTarget => ({
-  runUid: entryOf(marker, "upload", digest),
+  runUid: entryOf(marker, "upload-", digest),
   name: "content",
 });
 
@@ -44,9 +44,16 @@ export async function locateUpload(store: ArtifactStore, digest: string): Promis
 /** Whether an entry of {@link ArtifactStore.list} is an upload instead of a Run. */
 export const isUploadEntry = (runUid: string): boolean => runUid.startsWith("upload-");
 
+type Upload = Omit<UploadRequest, "part">;
+
+function destinationOf(store: ArtifactStore, { digest, purpose }: Upload): ArtifactTarget {
+  if (purpose === undefined) return uploadTarget(store, digest);
+  return { runUid: entryOf(encodeOwner(store.owner), "source_", digest), name: "content" };
+}
+
 /** The parts have a separate entry, which nothing refers to, so the sweep removes the parts of an abandoned upload. */
-const partTarget = (store: ArtifactStore, { digest, sizeBytes }: UploadRef, offset: number): ArtifactTarget => ({
-  runUid: entryOf(encodeOwner(store.owner), "parts", `${digest}/${sizeBytes}`),
+const partTarget = (store: ArtifactStore, { digest, sizeBytes, purpose }: Upload, offset: number): ArtifactTarget => ({
+  runUid: entryOf(encodeOwner(store.owner), "parts-", `${digest}/${sizeBytes}${purpose ?? ""}`),
   name: String(offset),
 });
 
@@ -58,7 +65,7 @@ const partTarget = (store: ArtifactStore, { digest, sizeBytes }: UploadRef, offs
 export async function receiveUpload(store: ArtifactStore, { part, ...upload }: UploadRequest): Promise<UploadResponse> {
   if (part === undefined) {
     if (!(await reuse(store, upload))) return { nextOffset: 0 };
-    return { nextOffset: upload.sizeBytes, stored: store.locate(uploadTarget(store, upload.digest)) };
+    return { nextOffset: upload.sizeBytes, stored: store.locate(destinationOf(store, upload)) };
   }
   const { offset } = part;
   const data = Buffer.from(part.data, "base64");
@@ -73,8 +80,8 @@ export async function receiveUpload(store: ArtifactStore, { part, ...upload }: U
 }
 
 /** Returns whether the content is stored intact. If so, it renews the entry's age, so that it lasts until an object refers to it. */
-async function reuse(store: ArtifactStore, upload: UploadRef): Promise<boolean> {
-  const target = uploadTarget(store, upload.digest);
+async function reuse(store: ArtifactStore, upload: Upload): Promise<boolean> {
+  const target = destinationOf(store, upload);
   try {
     for await (const _ of verified(read(store, target), upload)) {
       // only the digest matters
@@ -88,14 +95,14 @@ async function reuse(store: ArtifactStore, upload: UploadRef): Promise<boolean> 
 }
 
 /** @returns the offset of the first missing part, or the size of the content if it is now stored */
-async function join(store: ArtifactStore, upload: UploadRef): Promise<number> {
+async function join(store: ArtifactStore, upload: Upload): Promise<number> {
   let offset = 0;
   async function* parts() {
     for (; offset < upload.sizeBytes; offset += uploadPartBytes) yield* read(store, partTarget(store, upload, offset));
   }
   const removeParts = () => store.delete(partTarget(store, upload, 0).runUid);
   try {
-    await store.put(uploadTarget(store, upload.digest), verified(parts(), upload), { maxBytes: upload.sizeBytes });
+    await store.put(destinationOf(store, upload), verified(parts(), upload), { maxBytes: upload.sizeBytes });
   } catch (error) {
     // Another client that uploads the same content may have finished first, and removed the parts.
     if (error instanceof ArtifactMissingError) return (await reuse(store, upload)) ? upload.sizeBytes : offset;

@@ -7,7 +7,7 @@ import { createSummaryClient } from "#kube/client.ts";
 import { loadJobDetails } from "#kube/job-details.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
-import { runUidOf } from "#stores/location.ts";
+import { isSourceEntry, runUidOf } from "#stores/location.ts";
 import type { ArtifactStore, CacheStore } from "#stores/port.ts";
 import { isUploadEntry, uploadTargets } from "#stores/uploads.ts";
 
@@ -46,7 +46,7 @@ export const scanOrder: readonly KindRecord[] = [workflowruns, runs, workflowrun
 export async function sweepArtifacts(deps: SweepDeps, minAgeMs: number, signal: AbortSignal): Promise<number> {
   async function* oldEntries(): AsyncGenerator<string> {
     for await (const { runUid, modifiedAt } of deps.store.list()) {
-      if (deps.clock.now() - modifiedAt >= minAgeMs) yield runUid;
+      if (!isSourceEntry(runUid) && deps.clock.now() - modifiedAt >= minAgeMs) yield runUid;
     }
   }
   let removed = 0;

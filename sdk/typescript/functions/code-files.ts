@@ -1,11 +1,15 @@
 /** Adapter: reads the code of a function from the local disk. */
 import { readFile, stat } from "node:fs/promises";
 import { decodeText } from "#kube/text-file.ts";
-import { type PackedFolder, packFolder } from "#sdk/source/pack-folder.ts";
+import { type PackedFolder, packFolder, warnAboutLeftOut } from "#sdk/source/pack-folder.ts";
 import { FunctionCodeError } from "./code.ts";
 
 export async function readCode(path: string): Promise<string | PackedFolder> {
-  if ((await stat(path)).isDirectory()) return packFolder(path);
+  if ((await stat(path)).isDirectory()) {
+    const folder = await packFolder(path);
+    warnAboutLeftOut(path, folder);
+    return folder;
+  }
   const text = decodeText(await readFile(path));
   if (text === undefined) throw new FunctionCodeError(`${path} has an unsupported text encoding`, "Save it as UTF-8.");
   // A shell cannot run a script with Windows line endings.

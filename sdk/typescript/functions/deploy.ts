@@ -6,6 +6,7 @@ import { functions } from "#api/resources.ts";
 import { isForbidden, isNotFound, isOverQuota } from "#kube/transport.ts";
 import { withTimeout } from "#sdk/cluster/wait.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { emitWarning } from "#sdk/warning.ts";
 import {
   type AppliedFunction,
   applyFunction,
@@ -17,7 +18,6 @@ import {
   removeFunctionRun,
 } from "./manage.ts";
 import { loadBeside, restoreAfter, runPredecessor } from "./predecessor.ts";
-import { emitWarning } from "./removals.ts";
 import { listReplicas } from "./replicas.ts";
 import { rolloutTimedOut } from "./rollout.ts";
 import { hasScaling, type Scaling } from "./scaling.ts";

@@ -25,4 +25,3 @@ export function deletionWarning({ metadata, status }: FunctionResource): string 
 }
 
 /** How the SDK reports a warning unless the program handles it. */
-export const emitWarning = (text: string): void => process.emitWarning(text, "KruntimesWarning");

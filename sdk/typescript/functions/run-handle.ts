@@ -11,8 +11,9 @@ import { isFunctionName, readFunctionLog } from "#sdk/logs/function-log.ts";
 import { createLogs, fromStart } from "#sdk/logs/logs.ts";
 import { executedRun } from "#sdk/runs/handle.ts";
 import { createRun } from "#sdk/runs/runs.ts";
+import { emitWarning } from "#sdk/warning.ts";
 import { findFunction, ifVisible } from "./manage.ts";
-import { deletionWarning, emitWarning } from "./removals.ts";
+import { deletionWarning } from "./removals.ts";
 import { listReplicas, representative } from "./replicas.ts";
 import { latestRevision } from "./rollout.ts";
 

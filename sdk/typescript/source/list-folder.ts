@@ -36,8 +36,8 @@ interface Rules {
 const neverIncluded: readonly (readonly [RegExp, string])[] = [
   [/^\.git$/, "Git data"],
   [/^node_modules$/, "installed packages"],
-  [/^__pycache__$/, "Python cache"],
-  [/^\.env(rc|\..*)?$/, "may contain secrets"],
+  [/^(__pycache__|\.(mypy|pytest|ruff)_cache|\.tox|\.nox|\.ipynb_checkpoints)$/, "Python cache"],
+  [/^\.(envrc|(env|secrets)(\..*)?)$/, "may contain secrets"],
   [new RegExp(`^\\${reservedDirectory}$`), "kruntimes data"],
 ];
 
@@ -116,9 +116,12 @@ async function follow(root: string, link: string, path: string): Promise<string>
 }
 
 async function whyNever(file: string, mayBeDirectory = true): Promise<string | undefined> {
-  if (mayBeDirectory && (await exists(join(file, "pyvenv.cfg")))) return "virtual environment";
+  if (mayBeDirectory && (await isVirtualEnvironment(file))) return "virtual environment";
   return neverIncluded.find(([pattern]) => pattern.test(basename(file)))?.[1];
 }
+
+const isVirtualEnvironment = async (directory: string): Promise<boolean> =>
+  (await exists(join(directory, "pyvenv.cfg"))) || exists(join(directory, "conda-meta", "history"));
 
 /** As in Git, the innermost file that has a matching rule decides. */
 function whyIgnored(all: readonly Rules[], path: string): string | undefined {

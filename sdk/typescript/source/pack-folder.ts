@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises";
 import { Gzip } from "fflate";
 import { maxUploadBytes } from "#api/upload-api.ts";
 import { blockBytes, tarHeader } from "#files/tar-header.ts";
+import { emitWarning } from "#sdk/warning.ts";
 import { type LeftOut, listFolder, type SourceFile, SourceFolderError, trimAdvice } from "./list-folder.ts";
 
 export { SourceFolderError } from "./list-folder.ts";
@@ -21,7 +22,8 @@ const gitignoreAdvice = /(, or|;) list [a-z ]+ in \.gitignore$/;
 
 /**
  * Packs a folder. The archive depends only on the paths, contents and executable bits of the files, so an unchanged folder gives the
- * same bytes on every machine. It leaves out what .gitignore lists, `.git`, `node_modules`, virtual environments and `.env` files.
+ * same bytes on every machine. It leaves out what .gitignore lists, `.git`, `node_modules`, virtual environments,
+ * Python caches, and `.env` and `.secrets` files.
  *
  * @throws SourceFolderError
  */
@@ -48,6 +50,12 @@ export function describeLeftOut({ leftOut }: Pick<PackedFolder, "leftOut">): str
     return `${shown.join(", ")}${all.length > shown.length ? ` and ${all.length - shown.length} more` : ""} (${reason})`;
   });
   return groups.length === 0 ? undefined : `left out ${groups.join("; ")}`;
+}
+
+/** Warns about what was left out, unless no program could miss it. */
+export function warnAboutLeftOut(directory: string, { leftOut }: Pick<PackedFolder, "leftOut">): void {
+  if (leftOut.every(({ reason }) => reason === "Git data" || reason === "Python cache")) return;
+  emitWarning(`${directory}: ${describeLeftOut({ leftOut })}`);
 }
 
 async function archiveOf(directory: string, files: readonly SourceFile[]): Promise<Uint8Array> {

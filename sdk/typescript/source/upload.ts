@@ -64,6 +64,11 @@ export async function upload(
   return ref;
 }
 
+/** Makes an upload the source of a Workflow, which the store keeps for as long as a Workflow or a run can use it. */
+export function asWorkflowSource(send: SendUpload): SendUpload {
+  return (request, signal) => send({ ...request, purpose: "WorkflowSource" }, signal);
+}
+
 /** Uploads through the API server, which needs only a kubeconfig. */
 export function uploadThroughApi(context: Omit<ClientContext, "random">, runtime: string): SendUpload {
   return withRetries(context.clock, (request, signal) => requestUpload(context, runtime, request, signal));

@@ -61,7 +61,7 @@ export interface WorkflowClient extends ActionClient, ArchiveClient {
   ): Promise<WorkflowRunInfo>;
   /**
    * Uploads a local file or folder to the artifact store of a Runtime. Pass the result as an artifact input within an hour.
-   * A folder is uploaded without `.git`, `node_modules`, virtual environments and `.env` files.
+   * A folder is uploaded without `.git`, `node_modules`, virtual environments, and `.env` and `.secrets` files.
    *
    * @throws SourceFolderError if the path is empty or exceeds 64 MiB, for a folder after compression
    * @throws StatusError with code 409 if the Runtime has no artifact store
@@ -188,7 +188,10 @@ export function workflowClient({ context: live, once, route }: ClientDeps): Work
         throw new TypeError("runtime is required; specify a Runtime of the jobs that read the artifact");
       rejectUnknownOptions(options, ["runtime", "signal"]);
       const { readLocalArtifact, uploadArtifact } = await import("#sdk/artifacts/upload-artifact.ts");
-      return uploadArtifact(await readLocalArtifact(path), route.upload(options.runtime), options);
+      const { warnAboutLeftOut } = await import("#sdk/source/pack-folder.ts");
+      const artifact = await readLocalArtifact(path);
+      warnAboutLeftOut(path, artifact);
+      return uploadArtifact(artifact, route.upload(options.runtime), options);
     },
     async listWorkflowRuns(options = {}) {
       const { items } = await listAll(client.of(workflowRuns), { namespace, labelSelector: labelSelectorOf(options) });

@@ -8,6 +8,7 @@ from typing import TypeVar, cast
 
 from .aio_api import AsyncApi, AsyncFeature
 from .aio_concurrency import sleep, to_thread
+from .aio_uploads import upload_sender
 from .arguments import duration_of, either, seconds
 from .code import read_code, settings_of
 from .errors import StatusError
@@ -60,9 +61,7 @@ class AsyncFunctionMethods(AsyncFeature):
         if limits is not None:
             spec["resources"] = {"limits": dict(limits)}
         if isinstance(code.source, PackedFolder):
-            spec["source"] = await async_source_of(
-                code.source, lambda body: perform(self._api, self._functions.upload(code.runtime, body))
-            )
+            spec["source"] = await async_source_of(code.source, upload_sender(self._api, self.namespace, code.runtime))
         return await perform(self._api, self._functions.deploy(name, spec, scaling, timeout))
 
     async def get_function(self, name: str) -> Function:

@@ -3,20 +3,49 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from time import monotonic
 from typing import Any
 
 from .aio_api import AsyncApi
-from .aio_functions import perform
-from .functions import ApiServerFunctions, GatewayFunctions
+from .aio_concurrency import sleep
+from .errors import StatusError
+from .requests import gateway_path, json_request, request_reader, resource_path
 from .source import upload_steps
 
 Object = dict[str, Any]
 
+UPLOAD_POD_TIMEOUT = 120
+"""How many seconds an upload waits for a Pod of a Runtime that has scaled to zero."""
+
 
 def upload_sender(api: AsyncApi, namespace: str, runtime: str) -> Callable[[Object], Awaitable[Object]]:
     """Returns a function that sends one request of the Upload API."""
-    functions = (ApiServerFunctions if api.uses_api_server else GatewayFunctions)(namespace)
-    return lambda body: perform(api, functions.upload(runtime, body))
+    if api.uses_api_server:
+        return lambda body: _send_to_api_server(api, namespace, runtime, body)
+    return lambda body: api.json(json_request("POST", gateway_path(namespace, "runtimes", runtime, "upload"), body))
+
+
+async def _send_to_api_server(api: AsyncApi, namespace: str, runtime: str, body: Object) -> Object:
+    path = resource_path(namespace, "runtimes", runtime, "upload", group="uploads.kruntimes.io/v1alpha1")
+    started = monotonic()
+    while True:
+        try:
+            return dict(await api.json(json_request("POST", path, body)))
+        except StatusError as error:
+            if error.reason != "NoAgent" or monotonic() - started >= UPLOAD_POD_TIMEOUT:
+                raise
+        await api.json(request_reader(namespace, runtime))
+        await sleep(1.0)
+
+
+async def upload_and_locate(content: bytes, send: Callable[[Object], Awaitable[Object]]) -> Object:
+    """Uploads content, and returns the fields of an artifact reference that locate and verify it."""
+    uploaded = (await upload(content, send))["upload"]
+    stored = (await send(uploaded)).get("stored")
+    if stored is None:
+        message = "the Runtime did not report the location of the upload; upgrade kruntimes, and wait for the Runtime's new Pods"
+        raise StatusError(409, "Conflict", message)
+    return {**stored, **uploaded}
 
 
 async def upload(content: bytes | bytearray, send: Callable[[Object], Awaitable[Object]]) -> Object:

@@ -11,7 +11,7 @@ from typing import Any
 
 from .arguments import checked_env, duration
 from .errors import FunctionCodeError
-from .source import PackedFolder, pack_folder
+from .source import PackedFolder, pack_folder, warn_about_left_out
 
 RUNTIMES = {".py": "python", ".sh": "bash", ".bash": "bash"} | dict.fromkeys([".mjs", ".js", ".cjs", ".ts", ".mts"], "node")
 DEFAULT_MODULES = ("main", "index", "handler", "app")
@@ -40,6 +40,7 @@ def read_code(
     path = Path(source)
     if path.is_dir():
         folder = pack_folder(os.fspath(path))
+        warn_about_left_out(os.fspath(path), folder)
         modules = [module] if module else [*DEFAULT_MODULES, *_django_module(folder.files)]
         found, detected = _handler_file(path, folder.files, modules)
         return Code(runtime or detected, f"{found}.{function}", folder)

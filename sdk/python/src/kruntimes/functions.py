@@ -23,8 +23,6 @@ Steps = Generator[Request | float, Any, T]
 """An operation. A number is a pause in seconds."""
 
 POLL = 0.2
-UPLOAD_POD_TIMEOUT = 120
-"""How many seconds an upload waits for a Pod of a Runtime that has scaled to zero."""
 
 
 def scaling_of(replicas: int | None, min_replicas: int | None, max_replicas: int | None) -> Object:
@@ -116,9 +114,6 @@ class Functions(ABC):
     def delete(self, name: str) -> Steps[None]: ...
 
     @abstractmethod
-    def upload(self, runtime: str, body: Object) -> Steps[Object]: ...
-
-    @abstractmethod
     def _get(self, name: str) -> Request: ...
 
     @abstractmethod
@@ -141,9 +136,6 @@ class Functions(ABC):
 class GatewayFunctions(Functions):
     def delete(self, name: str) -> Steps[None]:
         yield Request("DELETE", self._path("functions", name))
-
-    def upload(self, runtime: str, body: Object) -> Steps[Object]:
-        return _send("POST", self._path("runtimes", runtime, "upload"), body)
 
     def _get(self, name: str) -> Request:
         return Request("GET", self._path("functions", name))
@@ -174,18 +166,6 @@ class ApiServerFunctions(Functions):
             yield from self._delete("functions", found)
         if not (yield from self._replace_run(name)) and found is None:
             yield self._get(name)  # reports why the Function could not be read
-
-    def upload(self, runtime: str, body: Object) -> Steps[Object]:
-        path = resource_path(self._namespace, "runtimes", runtime, "upload", group="uploads.kruntimes.io/v1alpha1")
-        started = monotonic()
-        while True:
-            try:
-                return (yield from _send("POST", path, body))
-            except StatusError as error:
-                if error.reason != "NoAgent" or monotonic() - started >= UPLOAD_POD_TIMEOUT:
-                    raise
-            yield requests.request_reader(self._namespace, runtime)
-            yield 1.0
 
     def read_logs(self, name: str, cursors: dict[str, str]) -> Steps[list[LogLine] | None]:
         """Returns the lines of all replicas after `cursors`, and advances `cursors`. None if there is no such Function."""

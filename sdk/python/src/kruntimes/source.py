@@ -6,6 +6,7 @@ import base64
 import gzip
 import hashlib
 import io
+import logging
 import os
 import re
 import stat
@@ -32,8 +33,8 @@ _TRIM_ADVICE = "list the files that the program does not need in .gitignore"
 _NEVER_INCLUDED = {
     r"\.git": "Git data",
     r"node_modules": "installed packages",
-    r"__pycache__": "Python cache",
-    r"\.env(rc|\..*)?": "may contain secrets",
+    r"__pycache__|\.(mypy|pytest|ruff)_cache|\.tox|\.nox|\.ipynb_checkpoints": "Python cache",
+    r"\.(envrc|(env|secrets)(\..*)?)": "may contain secrets",
     r"\.kruntimes": "kruntimes data",
 }
 
@@ -71,12 +72,26 @@ class _Rules(NamedTuple):
 def pack_folder(directory: str | os.PathLike[str]) -> PackedFolder:
     """Packs a folder. An unchanged folder gives the same archive.
 
-    It leaves out what .gitignore lists, `.git`, `node_modules`, virtual environments and `.env` files.
+    It leaves out what .gitignore lists, `.git`, `node_modules`, virtual environments, Python caches, and `.env` and `.secrets` files.
     """
     try:
         return _pack(Path(directory).resolve(strict=True), os.fspath(directory))
     except OSError as error:
         raise SourceFolderError(f"could not read the folder {os.fspath(directory)}: {error}") from error
+
+
+def warn_about_left_out(directory: str, folder: PackedFolder) -> None:
+    """Logs what was left out, unless no program could miss it."""
+    by_reason: dict[str, list[str]] = {}
+    for path, reason in folder.left_out:
+        by_reason.setdefault(reason, []).append(path if re.fullmatch(r"[\w./@+-]+", path) else repr(path))
+    if by_reason.keys() <= {"Git data", "Python cache"}:
+        return
+    groups = []
+    for reason, paths in by_reason.items():
+        more = f" and {len(paths) - 3} more" if len(paths) > 3 else ""
+        groups.append(f"{', '.join(paths[:3])}{more} ({reason})")
+    logging.getLogger("kruntimes").warning("%s: left out %s", directory, "; ".join(groups))
 
 
 def read_artifact(path: str | os.PathLike[str]) -> tuple[bytes, Json]:
@@ -86,9 +101,11 @@ def read_artifact(path: str | os.PathLike[str]) -> tuple[bytes, Json]:
     if stat.S_ISDIR(info.st_mode):
         try:
             # Data is often listed in .gitignore.
-            return _pack(file, shown, gitignore=False).archive, {"name": name, "type": "Directory"}
+            folder = _pack(file, shown, gitignore=False)
         except SourceFolderError as error:
             raise SourceFolderError(re.sub(r"(, or|;) list [a-z ]+ in \.gitignore$", "", str(error))) from None
+        warn_about_left_out(shown, folder)
+        return folder.archive, {"name": name, "type": "Directory"}
     if not stat.S_ISREG(info.st_mode):
         raise SourceFolderError(f"{shown} is not a regular file or a folder")
     if not 0 < info.st_size <= _MAX_UPLOAD_BYTES:
@@ -222,7 +239,7 @@ def _follow(root: Path, link: Path, path: str) -> Path:
 
 
 def _why_never(file: Path) -> str | None:
-    if os.path.lexists(file / "pyvenv.cfg"):
+    if os.path.lexists(file / "pyvenv.cfg") or os.path.lexists(file / "conda-meta" / "history"):
         return "virtual environment"
     return next((reason for pattern, reason in _NEVER_INCLUDED.items() if re.fullmatch(pattern, file.name)), None)
 

@@ -9,6 +9,7 @@ from typing import TypeVar, cast
 
 from .sync_api import Api, Feature
 from .sync_concurrency import sleep, to_thread
+from .sync_uploads import upload_sender
 from .arguments import duration_of, either, seconds
 from .code import read_code, settings_of
 from .errors import StatusError
@@ -61,9 +62,7 @@ class FunctionMethods(Feature):
         if limits is not None:
             spec["resources"] = {"limits": dict(limits)}
         if isinstance(code.source, PackedFolder):
-            spec["source"] = source_of(
-                code.source, lambda body: perform(self._api, self._functions.upload(code.runtime, body))
-            )
+            spec["source"] = source_of(code.source, upload_sender(self._api, self.namespace, code.runtime))
         return perform(self._api, self._functions.deploy(name, spec, scaling, timeout))
 
     def get_function(self, name: str) -> Function:

@@ -4,20 +4,49 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from time import monotonic
 from typing import Any
 
 from .sync_api import Api
-from .sync_functions import perform
-from .functions import ApiServerFunctions, GatewayFunctions
+from .sync_concurrency import sleep
+from .errors import StatusError
+from .requests import gateway_path, json_request, request_reader, resource_path
 from .source import upload_steps
 
 Object = dict[str, Any]
 
+UPLOAD_POD_TIMEOUT = 120
+"""How many seconds an upload waits for a Pod of a Runtime that has scaled to zero."""
+
 
 def upload_sender(api: Api, namespace: str, runtime: str) -> Callable[[Object], Object]:
     """Returns a function that sends one request of the Upload API."""
-    functions = (ApiServerFunctions if api.uses_api_server else GatewayFunctions)(namespace)
-    return lambda body: perform(api, functions.upload(runtime, body))
+    if api.uses_api_server:
+        return lambda body: _send_to_api_server(api, namespace, runtime, body)
+    return lambda body: api.json(json_request("POST", gateway_path(namespace, "runtimes", runtime, "upload"), body))
+
+
+def _send_to_api_server(api: Api, namespace: str, runtime: str, body: Object) -> Object:
+    path = resource_path(namespace, "runtimes", runtime, "upload", group="uploads.kruntimes.io/v1alpha1")
+    started = monotonic()
+    while True:
+        try:
+            return dict(api.json(json_request("POST", path, body)))
+        except StatusError as error:
+            if error.reason != "NoAgent" or monotonic() - started >= UPLOAD_POD_TIMEOUT:
+                raise
+        api.json(request_reader(namespace, runtime))
+        sleep(1.0)
+
+
+def upload_and_locate(content: bytes, send: Callable[[Object], Object]) -> Object:
+    """Uploads content, and returns the fields of an artifact reference that locate and verify it."""
+    uploaded = (upload(content, send))["upload"]
+    stored = (send(uploaded)).get("stored")
+    if stored is None:
+        message = "the Runtime did not report the location of the upload; upgrade kruntimes, and wait for the Runtime's new Pods"
+        raise StatusError(409, "Conflict", message)
+    return {**stored, **uploaded}
 
 
 def upload(content: bytes | bytearray, send: Callable[[Object], Object]) -> Object:

@@ -16,11 +16,11 @@ from .sync_archive import read_workflow_run
 from .sync_artifacts import download_ref
 from .sync_concurrency import sleep, to_thread, uninterrupted
 from .sync_objects import list_all
-from .sync_uploads import upload, upload_sender
+from .sync_uploads import upload_and_locate, upload_sender
 from .sync_workflow_actions import create_once, perform_action, read_object
 from .sync_workflow_logs import WorkflowLog
 from .arguments import seconds
-from .errors import KruntimesError, StatusError, WaitTimeoutError
+from .errors import KruntimesError, WaitTimeoutError
 from .models import Gate, WorkflowRunInfo
 from .requests import Request, gateway_path, resource_path
 from .source import read_artifact
@@ -90,18 +90,13 @@ class WorkflowMethods(Feature):
     def upload_artifact(self, path: str | os.PathLike[str], *, runtime: str) -> dict[str, Any]:
         """Uploads a local file or folder to the artifact store of a Runtime. Pass the result as an artifact input within an hour.
 
-        A folder is uploaded without `.git`, `node_modules`, virtual environments and `.env` files. Raises `SourceFolderError`
+        A folder is uploaded without `.git`, `node_modules`, virtual environments, and `.env` and `.secrets` files. Raises `SourceFolderError`
         if the path is empty or exceeds 64 MiB, for a folder after compression. Raises `StatusError` with the code 409 if the
         Runtime has no artifact store.
         """
         content, description = to_thread(read_artifact, path)
-        send = upload_sender(self._api, self.namespace, runtime)
-        uploaded = (upload(content, send))["upload"]
-        stored = (send(uploaded)).get("stored")
-        if stored is None:
-            message = "the Runtime did not report the location of the upload; upgrade kruntimes, and wait for the Runtime's new Pods"
-            raise StatusError(409, "Conflict", message)
-        return {**description, **stored, **uploaded}
+        stored = upload_and_locate(content, upload_sender(self._api, self.namespace, runtime))
+        return {**description, **stored}
 
     def get_workflow_run(self, name: str) -> WorkflowRunInfo:
         """Returns the current state of a WorkflowRun. A run that has left the cluster is read from the archive."""

@@ -1,0 +1,150 @@
+"""Replaces the `source.path` of Workflows with `source.artifact`."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+from .aio_api import AsyncApi
+from .aio_concurrency import to_thread
+from .aio_objects import list_at, read_unless
+from .aio_uploads import upload_and_locate, upload_sender
+from .errors import StatusError
+from .requests import resource_path
+from .source import PackedFolder, SourceFolderError, pack_folder, warn_about_left_out
+
+Object = dict[str, Any]
+
+
+async def upload_sources(api: AsyncApi, namespace: str, objects: Sequence[Object], file: str | os.PathLike[str]) -> list[Object]:
+    """Uploads the folders that the Workflows of a file declare, and returns the objects with the references.
+
+    The Runtimes of the jobs must exist. Raises `SourceFolderError`, or `StatusError` with the code 409 if the Runtimes do not
+    share an artifact store.
+    """
+    folders = await to_thread(pack_sources, objects, file)
+    for path, folder in folders.items():
+        warn_about_left_out(path, folder)
+    results = []
+    for each in objects:
+        directory = _directory_of(each, file)
+        results.append(each if directory is None else await _with_artifact(api, namespace, each, folders[directory]))
+    return results
+
+
+def pack_sources(objects: Sequence[Object], file: str | os.PathLike[str]) -> dict[str, PackedFolder]:
+    """Packs each declared folder once, and returns the folders by their paths."""
+    folders: dict[str, PackedFolder] = {}
+    for each in objects:
+        directory = _directory_of(each, file)
+        if directory is None or directory in folders:
+            continue
+        try:
+            folders[directory] = pack_folder(directory)
+        except SourceFolderError as error:
+            raise SourceFolderError(f"spec.source.path of Workflow {each['metadata'].get('name')}: {error}") from error
+    return folders
+
+
+def _mapping(value: object) -> Object:
+    return value if isinstance(value, dict) else {}
+
+
+def _directory_of(definition: Object, file: str | os.PathLike[str]) -> str | None:
+    """An invalid declaration is left as it is, so that admission rejects it."""
+    source = _mapping(_mapping(definition.get("spec")).get("source"))
+    path = source.get("path")
+    if definition.get("kind") != "Workflow" or not isinstance(path, str) or path == "":
+        return None
+    if source.get("artifact") is not None or source.get("git") is not None:
+        return None
+    return os.path.abspath(Path(file).parent / path)
+
+
+async def _with_artifact(api: AsyncApi, namespace: str, workflow: Object, folder: PackedFolder) -> Object:
+    send = upload_sender(api, namespace, await _choose_runtime(api, namespace, workflow))
+    stored = await upload_and_locate(folder.archive, lambda body: send({**body, "purpose": "WorkflowSource"}))
+    source = {key: value for key, value in workflow["spec"]["source"].items() if key != "path"}
+    # The name is fixed, so that a checkout in another directory deploys the same Workflow.
+    source["artifact"] = {"name": "source", "type": "Directory", **stored}
+    return {**workflow, "spec": {**workflow["spec"], "source": source}}
+
+
+async def _choose_runtime(api: AsyncApi, namespace: str, workflow: Object) -> str:
+    """A source is one artifact, so all jobs that get it must have the same store."""
+
+    def conflict(problem: str) -> StatusError:
+        return StatusError(409, "Conflict", f"cannot upload the source of Workflow {workflow['metadata'].get('name')}: {problem}")
+
+    jobs = map(_mapping, _mapping(workflow["spec"].get("jobs")).values())
+    names = [_written_runtime(job) for job in jobs if _reads_source(job)]
+    named: list[Object] = []
+    for name in dict.fromkeys(filter(None, names)):
+        try:
+            runtime = await read_unless(api, 404, resource_path(namespace, "runtimes", name))
+        except StatusError as error:
+            # Uploading does not require permission to read Runtimes.
+            if error.code == 403:
+                return name
+            raise
+        if runtime is None:
+            raise conflict(f'Runtime "{name}" does not exist in namespace {namespace}; create it first')
+        if "artifactStore" not in runtime["spec"]:
+            raise conflict(f'Runtime "{name}" has no artifact store; set spec.artifactStore in the Runtime, or set source: none in its jobs')
+        named.append(runtime)
+    candidates = named or await _runtimes_with_store(api, namespace)
+    if len(set(map(_describe_store, candidates))) == 1:
+        # A Runtime that has scaled to zero would have to start a Pod.
+        ready = [runtime for runtime in candidates if runtime.get("status", {}).get("readyReplicas")]
+        return str((ready or candidates)[0]["metadata"]["name"])
+    if not named:
+        raise conflict(
+            "its artifact store is unknown; in at least one job that uses the source, set runs-on to a Runtime's name without an expression"
+        )
+    stores = ", ".join(f"{runtime['metadata']['name']}: {_describe_store(runtime)}" for runtime in named)
+    raise conflict(
+        f"its Runtimes have different artifact stores ({stores}); "
+        "give them the same store, or set source: none in the jobs that do not need the files"
+    )
+
+
+def _reads_source(job: Object) -> bool:
+    steps = job.get("steps")
+    has_only_gates = isinstance(steps, list) and all("suspend" in _mapping(step) for step in steps)
+    return job.get("source") != "none" and not has_only_gates
+
+
+def _written_runtime(job: Object) -> str | None:
+    """Returns None if an expression selects the Runtime. The rules are in workflows/runtime-name.ts."""
+    container = job.get("container")
+    text = _mapping(container).get("image", container) or job.get("runs-on")
+    if not isinstance(text, str) or "${{" in text:
+        return None
+    if container is None and not re.match(r"(ubuntu|macos|windows)-\d", text):
+        return text
+    image = text.split("@")[0].split("/")[-1]
+    return "-".join(re.findall("[a-z0-9]+", image.lower()))[:63]
+
+
+async def _runtimes_with_store(api: AsyncApi, namespace: str) -> list[Object]:
+    """Returns nothing if the Runtimes cannot be listed, as through the gateway."""
+    try:
+        runtimes = await list_at(api, resource_path(namespace, "runtimes"))
+    except StatusError as error:
+        if error.code in (403, 404, 405):
+            return []
+        raise
+    return [runtime for runtime in runtimes if "artifactStore" in runtime["spec"]]
+
+
+def _describe_store(runtime: Object) -> str:
+    """Equal strings mean the same location."""
+    store = runtime["spec"]["artifactStore"]
+    if store["driver"] == "Filesystem":
+        return f"claim {store['filesystem']['volumeClaimName']}"
+    s3 = store["s3"]
+    parts = {"bucket": s3["bucket"], "below": s3.get("prefix", "").strip("/"), "at": s3.get("endpoint", "").rstrip("/")}
+    return " ".join(f"{word} {value}" for word, value in parts.items() if value)

@@ -1,0 +1,1 @@
+export const emitWarning = (text: string): void => process.emitWarning(text, "KruntimesWarning");
