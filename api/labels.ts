@@ -37,6 +37,8 @@ export const labels = {
   backfill: "workflows.kruntimes.io/backfill",
   /** Set to `webhook` on a WorkflowRun that `on.webhook` started. */
   trigger: "workflows.kruntimes.io/trigger",
+  /** Set to `true` on a WorkflowRun that has `spec.trial`, and on its children. */
+  trial: "workflows.kruntimes.io/trial",
   /** On a Run that `krt workflow exec` created, the UID of the WorkflowRun. */
   exec: "workflows.kruntimes.io/exec",
   actor: "workflows.kruntimes.io/actor",
@@ -70,6 +72,10 @@ export const annotations = {
   execs: "workflows.kruntimes.io/execs",
   /** On a Run that `krt workflow exec` created, the job or matrix instance whose workspace it uses. */
   execJob: "workflows.kruntimes.io/exec-job",
+  /** Set to `true` on an object that was deployed with krt or an SDK. Running a file does not replace such an object. */
+  deployed: "kruntimes.io/deployed",
+  /** The manifest that `kubectl apply` last applied, as JSON. */
+  lastApplied: "kubectl.kubernetes.io/last-applied-configuration",
   /** On a Batch, the local base directory of its input files, if the client inferred it from a list of paths. */
   inferredBaseDir: "kruntimes.io/inferred-base-dir",
   /** On an object that a client created with an idempotency key, a hash of the request. */

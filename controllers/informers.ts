@@ -20,6 +20,7 @@ import {
 } from "#api/resources.ts";
 import { isIgnoredAfterRestore } from "#api/restored.ts";
 import { isTerminal } from "#api/runs.ts";
+import { isTrial } from "#api/trials.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { dependsOnStore } from "#api/workspace-save.ts";
@@ -158,7 +159,7 @@ export function createInformers(deps: ControllerDeps) {
       indexes: {
         owner: controllerOf,
         uid: (run) => inNamespace(run, run.metadata.uid),
-        workflow: (run) => inNamespace(run, run.spec.workflowRef?.name),
+        workflow: (run) => (isTrial(run) ? [] : inNamespace(run, run.spec.workflowRef?.name)),
         group: groupsOf,
         hasSavedJob: (run) => (savedJobsOf(run).length > 0 ? namespace(run) : []),
         waitsForGroup: (run) =>

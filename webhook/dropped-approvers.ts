@@ -1,30 +1,37 @@
+import { annotations } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { trialDefinitions } from "#api/trials.ts";
 import { isObject } from "#util/json.ts";
 import { emptyApproverErrors } from "#workflows/approvers.ts";
 import { type FieldError, under } from "#workflows/field-error.ts";
 import { membersOf } from "#workflows/written-values.ts";
 
-const lastApplied = "kubectl.kubernetes.io/last-applied-configuration";
+const { lastApplied } = annotations;
 
 /** `kubectl apply` removes empty keys before it sends an object. Only its annotation shows that a gate was meant to have approvers. */
 export function droppedApproverErrors(object: KubeObject, oldObject?: KubeObject): FieldError[] {
   const manifest = object.metadata.annotations?.[lastApplied];
   if (!manifest?.includes('"approvers"') || manifest === oldObject?.metadata.annotations?.[lastApplied]) return [];
-  return membersOf(jobsOf(manifest)).flatMap(([id, job]) => {
+  const spec = specOf(manifest);
+  return [{ spec, path: "spec" }, ...trialDefinitions(spec)].flatMap((each) => errorsIn(each.spec, each.path));
+}
+
+function errorsIn(spec: unknown, path: string): FieldError[] {
+  return membersOf(isObject(spec) ? spec.jobs : undefined).flatMap(([id, job]) => {
     const steps: unknown[] = isObject(job) && Array.isArray(job.steps) ? job.steps : [];
     return steps.flatMap((step, index) =>
       isObject(step) && isObject(step.suspend)
-        ? emptyApproverErrors(step.suspend.approvers, under("spec.jobs", id, "steps", index, "suspend", "approvers"))
+        ? emptyApproverErrors(step.suspend.approvers, under(path, "jobs", id, "steps", index, "suspend", "approvers"))
         : [],
     );
   });
 }
 
-function jobsOf(manifest: string): unknown {
+function specOf(manifest: string): object {
   try {
-    return JSON.parse(manifest)?.spec?.jobs;
+    return JSON.parse(manifest)?.spec ?? {};
   } catch {
     // kubectl did not write this annotation.
-    return undefined;
+    return {};
   }
 }

@@ -1,3 +1,4 @@
+import { labels } from "#api/labels.ts";
 import type { HttpAnswer, HttpRequest } from "#process/http-server.ts";
 import { MalformedReviewError, patchResponse, readReview } from "./admission-review.ts";
 import type { Review } from "./check.ts";
@@ -16,15 +17,26 @@ export function mutatingRoutes(controller: string): Record<"POST /submitter" | "
   return {
     "POST /submitter": route((review) => recordIdentity(review, controller)),
     "POST /trim": route((review) => {
-      const { patch, warnings } = recordSubmitter(review, controller);
+      const { patch, warnings } = recordIdentity(review, controller);
       return { patch: [...trimManagedFields(review), ...patch], warnings };
     }),
   };
 }
 
-/** Returns the changes that record who made a request. */
-export const recordIdentity = (review: Review, controller: string): Mutation =>
-  review.kind === "WorkflowAction" ? recordRequester(review) : recordSubmitter(review, controller);
+/** Returns the changes that record who made a request, and whether it creates a trial. */
+export function recordIdentity(review: Review, controller: string): Mutation {
+  if (review.kind === "WorkflowAction") return recordRequester(review);
+  const { patch, warnings } = recordSubmitter(review, controller);
+  return { patch: [...patch, ...labelTrial(review)], warnings };
+}
+
+/** Tables and selectors cannot read `spec.trial`. */
+function labelTrial({ kind, operation, object }: Review): readonly object[] {
+  // This runs before schema validation.
+  const { metadata, spec } = Object(object);
+  if (kind !== "WorkflowRun" || operation !== "CREATE" || !metadata || !spec?.trial) return [];
+  return [{ op: "add", path: "/metadata/labels", value: { ...metadata.labels, [labels.trial]: "true" } }];
+}
 
 function route(mutate: (review: Review) => Mutation): Route {
   return ({ body }) => {

@@ -1,10 +1,12 @@
 /** Validates `spec.github.workflows`. The CRD has no schema for the specs, because that would slow down every status write. */
+
 import { Ajv, type ValidateFunction } from "ajv";
 import { type FieldError, fieldPath } from "#api/field-error.ts";
 import { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { trialDefinitions } from "#api/trials.ts";
 import { invalid } from "#api/validation/rule.ts";
-import { asSubmitted } from "#workflows/submitted.ts";
+import { submittedFinder } from "#workflows/submitted.ts";
 import type { Lookups } from "./lookups.ts";
 
 const pathOf = (name: string) => fieldPath("spec", "github", "workflows", name);
@@ -25,15 +27,37 @@ export function submittedSchemaErrors({ spec }: WorkflowRun): FieldError[] {
 }
 
 /** Returns lookups that prefer the submitted specs, and a function that reports the specs that were never looked up. */
-export function withSubmitted(run: WorkflowRun, stored: Lookups): { lookups: Lookups; unusedErrors(): FieldError[] } {
-  const unused = new Set(Object.keys(run.spec.github?.workflows ?? {}));
-  const workflow: Lookups["workflow"] = async (namespace, name) => {
-    unused.delete(name);
-    return asSubmitted(run, await stored.workflow(namespace, name));
-  };
+export function withSubmitted(
+  run: WorkflowRun,
+  namespace: string,
+  stored: Lookups,
+): { lookups: Lookups; unusedErrors(): FieldError[] } {
+  const finder = submittedFinder(run, {
+    workflow: (name) => stored.workflow(namespace, name),
+    action: (name) => stored.action(namespace, name),
+  });
+  const submitted = [
+    ...trialDefinitions(run.spec),
+    ...Object.keys(run.spec.github?.workflows ?? {}).map((name) => ({ kind: "Workflow", name, path: pathOf(name) })),
+  ];
+  const unused = new Set(submitted);
+  function markUsed(kind: string, name: string): void {
+    const first = submitted.find((each) => each.kind === kind && each.name === name);
+    if (first !== undefined) unused.delete(first);
+  }
   return {
-    lookups: { ...stored, workflow },
+    lookups: {
+      ...stored,
+      workflow(_, name) {
+        markUsed("Workflow", name);
+        return finder.workflow(name);
+      },
+      action(_, name) {
+        markUsed("Action", name);
+        return finder.action(name);
+      },
+    },
     unusedErrors: () =>
-      [...unused].map((name) => invalid(pathOf(name), "the run does not use this Workflow", "Remove it.")),
+      [...unused].map(({ kind, path }) => invalid(path, `the run does not use this ${kind}`, "Remove it.")),
   };
 }

@@ -17,6 +17,7 @@ import { compileLive } from "./live-templates.ts";
 import type { Lookups } from "./lookups.ts";
 import { controllingWorkflowRun } from "./ownership.ts";
 import { submittedSchemaErrors, withSubmitted } from "./submitted-workflows.ts";
+import { trialErrors, trialWarnings } from "./trial.ts";
 import { admitted, verdictOf } from "./verdict.ts";
 
 export const checkWorkflowRun: Check<WorkflowRun> = async (
@@ -29,9 +30,13 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
     const message = `the annotation ${annotations.restoredFrom} is set by kruntimes; remove it to start a new run, or create a Retry action to continue the archived run`;
     return { kind: "forbidden", message };
   }
-  const schemaErrors = [...submittedSchemaErrors(object), ...droppedApproverErrors(object)];
+  const schemaErrors = [
+    ...submittedSchemaErrors(object),
+    ...droppedApproverErrors(object),
+    ...(await trialErrors(object, stored)),
+  ];
   if (schemaErrors.length > 0) return verdictOf(schemaErrors);
-  const { lookups, unusedErrors } = withSubmitted(object, stored);
+  const { lookups, unusedErrors } = withSubmitted(object, namespace, stored);
   const { jobs } = object.spec;
   const errors = jobs === undefined ? [] : await lookups.inSlices(findingErrors({ jobs }));
   if (errors.length > 0) return verdictOf(errors);
@@ -44,6 +49,7 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
     ...changedByYaml(object.spec),
     ...stringConditionMessages({ jobs }),
     ...gateConditionMessages(jobs),
+    ...trialWarnings(object),
     ...warnings,
   ]);
 };

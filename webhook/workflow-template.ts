@@ -5,12 +5,11 @@ import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import { jsonEqual } from "#util/json.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
 import { importedFrom } from "#workflows/dialects.ts";
-import { gateConditionMessages } from "#workflows/gate-conditions.ts";
 import { automaticTrigger } from "#workflows/plain/triggers.ts";
-import { scheduleWarnings } from "#workflows/scheduled-run.ts";
 import { stringConditionMessages } from "#workflows/string-conditions.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
 import { type Check, checkCreatePermission, type Review } from "./check.ts";
+import { definitionWarnings } from "./definition-warnings.ts";
 import { droppedApproverErrors } from "./dropped-approvers.ts";
 import { usageWarnings } from "./live-templates.ts";
 import { checkScheduledUse } from "./scheduled-use.ts";
@@ -35,10 +34,7 @@ export const checkWorkflow: Check<Workflow> = async (request, { lookups }) => {
   return verdictOf(
     [],
     [
-      ...changedByYaml(spec),
-      ...stringConditionMessages(spec),
-      ...gateConditionMessages(spec.jobs),
-      ...scheduleWarnings(spec),
+      ...definitionWarnings(spec),
       ...repositoryWarnings(request),
       ...(await usageWarnings(spec, request.namespace, lookups)),
     ],

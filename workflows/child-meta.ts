@@ -3,6 +3,7 @@ import { annotations, labels } from "#api/labels.ts";
 import type { NewMeta } from "#api/meta.ts";
 import { labelValue } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { isTrial } from "#api/trials.ts";
 import { controllerReference } from "#kube/builtin.ts";
 
 /** The owners of a WorkflowRun's child. */
@@ -32,6 +33,7 @@ export function childMeta(name: string, component: string, child: Belonging): Ne
     labels: {
       ...(runtime === undefined ? {} : { [labels.runtime]: runtime }),
       ...(workflow === undefined ? {} : { [labels.workflow]: labelValue(workflow) }),
+      ...(isTrial(owner) && { [labels.trial]: "true" }),
       [labels.workflowRun]: labelValue(ownerName),
       [labels.workflowRunUID]: reference.uid,
       [labels.job]: job,

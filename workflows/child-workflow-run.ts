@@ -4,6 +4,7 @@ import { apiVersion } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { childWorkflowRunName } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { isTrial } from "#api/trials.ts";
 import { childMeta, shareAnnotations } from "./child-meta.ts";
 import type { InputValue } from "./inputs.ts";
 
@@ -38,6 +39,7 @@ export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun>
     spec: {
       workflowRef: { name: workflow },
       ...(Object.keys(inputs).length === 0 ? {} : { inputs: { ...inputs } }),
+      ...(isTrial(owner) && { trial: {} }),
       ...(caller !== undefined && { caller }),
       ...(scheduledTime !== undefined && { scheduledTime }),
     },

@@ -37,11 +37,22 @@ function withoutStepRules<T extends ReturnType<typeof Jobs>>(jobs: T): T {
   return copy;
 }
 
+const Trial = Type.Object(
+  {
+    workflows: Type.Optional(Opaque({ description: "Specs of Workflows, by name.", maxProperties: 101 })),
+    actions: Type.Optional(Opaque({ description: "Specs of Actions, by name.", maxProperties: 100 })),
+  },
+  {
+    description:
+      "Makes the run a trial, which uses these definitions instead of stored objects with the same names. A trial does not count as a result of its Workflow, and displaces only other trials from concurrency groups. The runs that a trial calls have an empty value. This field cannot be changed.",
+  },
+);
+
 export const WorkflowRunSpec = Type.Object(
   {
     workflowRef: Type.Optional(
       Type.Object(
-        { name: ObjectName("Name of a Workflow in the same namespace.") },
+        { name: ObjectName("Name of a Workflow in the same namespace, or in `trial.workflows`.") },
         { description: "The Workflow to run." },
       ),
     ),
@@ -53,6 +64,7 @@ export const WorkflowRunSpec = Type.Object(
       }),
     ),
     jobs: Type.Optional(withoutStepRules(Jobs("Jobs to run, by ID. This is an alternative to `workflowRef`."))),
+    trial: Type.Optional(Trial),
     github: Type.Optional(WorkflowRunGithub),
     caller: Type.Optional(GithubCaller),
     parallelism: Type.Optional(

@@ -9,7 +9,7 @@ import { forbidden } from "./rule.ts";
  * name, and compare only the shared keys of free-form maps. No rule compares the jobs of a WorkflowRun.
  */
 const fields: Partial<Record<Kind, readonly string[]>> = {
-  WorkflowRun: ["jobs", "inputs", "github", "caller", "scheduledTime"],
+  WorkflowRun: ["jobs", "inputs", "trial", "github", "caller", "scheduledTime"],
   WorkflowAction: ["retry"],
 };
 

@@ -63,6 +63,10 @@ function settingsOf({ metadata, spec }: WorkflowRun, workflow: string): Workflow
   if (spec.workflowRef?.name !== workflow) {
     throw new StatusError(failure(422, "Invalid", `from: ${metadata.name} is not a run of Workflow ${workflow}`));
   }
+  if (spec.trial !== undefined) {
+    const message = `from: ${metadata.name} is a trial; retry it, or run its file again`;
+    throw new StatusError(failure(422, "Invalid", message));
+  }
   const { inputs: _inputs, caller: _caller, suspend: _suspend, shutdown: _shutdown, ...settings } = spec;
   return settings;
 }

@@ -1,14 +1,17 @@
 /** The rules for deleting WorkflowRuns that TTLs and the retention share. */
+
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { isTrial } from "#api/trials.ts";
 import { isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { isNeededBySchedule } from "#controllers/workflow-schedule/decide.ts";
 import { runTtl } from "#workflows/run-ttl.ts";
 
+/** Returns the stored Workflow to whose history a run belongs. */
 export const workflowOf = ({ workflows }: Informers, { metadata, spec }: WorkflowRun): Workflow | undefined =>
-  spec.workflowRef && workflows.get(`${metadata.namespace}/${spec.workflowRef.name}`);
+  isTrial({ spec }) ? undefined : spec.workflowRef && workflows.get(`${metadata.namespace}/${spec.workflowRef.name}`);
 
 /** Returns a run's TTL in seconds. The TTL of a Workflow does not apply to a called run. */
 export const workflowRunTtl = (informers: Informers, run: WorkflowRun): number | undefined =>

@@ -1,15 +1,18 @@
 /** Computes the fields of a Workflow's status that report how its runs have ended. This module is pure. */
+
 import type { LastRun, WorkflowStatus } from "#api/kinds/workflow.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { replacedAt } from "#api/replaced-run.ts";
+import { isTrial } from "#api/trials.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { parseTime } from "#util/time.ts";
 
 export type Results = Pick<WorkflowStatus, "lastRun" | "lastSuccessTime" | "lastFailureTime">;
 
-/** Returns undefined unless the run is a finished top-level run. */
+/** Returns undefined unless the run is a finished top-level run. A trial has no results. */
 export function resultsOf(run: WorkflowRun): Results | undefined {
+  if (isTrial(run)) return undefined;
   const { metadata, status } = run;
   if (status?.completionTime === undefined || !hasEnded(status.phase) || ownerOf(run) !== undefined) return undefined;
   const { completionTime } = status;

@@ -7,6 +7,7 @@ import { labelValue } from "#api/names.ts";
 import { replacedAnnotation } from "#api/replaced-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { isIgnoredAfterRestore } from "#api/restored.ts";
+import { isTrial } from "#api/trials.ts";
 import { isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { overridesHistoryLimits, type RetentionSettings } from "#controllers/retention/plan.ts";
@@ -104,7 +105,9 @@ export function createWorkflowSchedule(
     ]);
     const all = [...current.filter((run) => run !== undefined), ...unfinished.items];
     const byName = new Map(all.map((run) => [run.metadata.name, run]));
-    return [...byName.values()].filter((run) => run.spec.workflowRef?.name === name && !isIgnoredAfterRestore(run));
+    return [...byName.values()].filter(
+      (run) => run.spec.workflowRef?.name === name && !isTrial(run) && !isIgnoredAfterRestore(run),
+    );
   }
 
   /** Like {@link decide}, but keeps the runs that the archive still needs. */

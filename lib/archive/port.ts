@@ -51,7 +51,7 @@ export interface ArchiveQuery {
 }
 
 export interface ArchivePage {
-  /** Newest first. The runs have no `spec.jobs`, `spec.caller`, `spec.github`, `status.jobs` or `status.history`. */
+  /** Newest first. The runs have no `spec.jobs`, `spec.caller`, `spec.github`, `status.jobs` or `status.history`, and an empty `spec.trial`. */
   readonly items: readonly { readonly namespaceUid: string; readonly workflowRun: WorkflowRun }[];
   readonly continue?: string;
 }

@@ -1,8 +1,10 @@
 /** Derives values from archive records. */
+
 import { lifetimeOf } from "#api/artifact-expiry.ts";
 import { kindRecords } from "#api/kind-records.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { isTrial } from "#api/trials.ts";
 import { ownArtifacts } from "#stores/artifact-claims.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { ArchiveRecord } from "./port.ts";
@@ -45,7 +47,7 @@ export const descriptionOf = ({ metadata: { labels = {}, annotations = {} } }: K
 export function summaryOf(run: WorkflowRun): WorkflowRun {
   const { jobs: _jobs, caller: _caller, github: _github, ...spec } = run.spec;
   const { jobs: _results, jobDetails: _details, history: _history, ...status } = run.status ?? { phase: "Pending" };
-  return { ...run, spec, status };
+  return { ...run, spec: { ...spec, ...(isTrial(run) && { trial: {} }) }, status };
 }
 
 /** Returns the objects that the archive can find individually, with their kinds. */

@@ -3,6 +3,7 @@ import type { ConcurrencyStatus } from "#api/kinds/workflow-run.ts";
 
 export interface GroupMember extends Pick<ConcurrencyStatus, "phase" | "cancelInProgress" | "queue" | "limit"> {
   readonly name: string;
+  readonly isTrial?: boolean;
   /** The member was admitted in an earlier reconcile, whose status write may not be visible yet. */
   readonly isReserved?: boolean;
 }
@@ -61,16 +62,20 @@ export function memberAhead(group: GroupFacts): string | undefined {
   return group.own && admitted.includes(group.own) ? group.legacyMember : admitted[0]?.name;
 }
 
+/** A trial can displace only another trial. */
+const rivalsAmong = (members: readonly GroupMember[], { own }: GroupFacts): readonly GroupMember[] =>
+  own?.isTrial ? members : members.filter(({ isTrial }) => !isTrial);
+
 export function waitingAhead(group: GroupFacts): number {
   const admitted = admittedIn(group);
-  return group.older.filter((member) => !admitted.includes(member)).length;
+  return rivalsAmong(group.older, group).filter((member) => !admitted.includes(member)).length;
 }
 
 /** Returns the newest member that cancels this member, or takes its place as the only waiting member. */
 export function successorIn(group: GroupFacts): GroupMember | undefined {
   // A member with a limit keeps its place in line.
   const ahead = group.own?.limit === undefined ? memberAhead(group) : undefined;
-  return group.newer.findLast(
+  return rivalsAmong(group.newer, group).findLast(
     ({ name, cancelInProgress, queue }) =>
       cancelInProgress || (ahead !== undefined && name !== ahead && queue !== "max"),
   );

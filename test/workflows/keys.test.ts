@@ -8,6 +8,7 @@ import { actionsOf } from "./scenario.ts";
 
 /** Each entry includes the keys below it. */
 const notGenerated: Readonly<Record<string, readonly string[]>> = {
+  "only selects where the definitions come from": ["WorkflowRun.trial"],
   "only affects what is displayed": [
     "Workflow.name",
     "Workflow.run-name",

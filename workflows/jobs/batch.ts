@@ -48,6 +48,11 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
     ...(items?.errors ?? []),
     ...checkDuration(under(path, "batch", "itemTimeout"), settings.itemTimeout),
   ];
+  // The CRD's rule does not apply to the definitions of a trial.
+  if ([list, from, rest.completions].filter((field) => field !== undefined).length !== 1) {
+    const message = "exactly one of items, itemsFrom and completions must be set";
+    errors.push(invalid(under(path, "batch"), message, "Specify the items in one of these fields."));
+  }
   if (job["runs-on"] === undefined) {
     errors.push(required(at, `job "${id}" does not specify a Runtime`, "Set runs-on to the name of a Runtime."));
   } else if (runsOn.template.expressions.length === 0 && runsOn.errors.length === 0) {

@@ -3,6 +3,7 @@ import { useLocation } from "preact-iso";
 import { isFromArchive, lookupName } from "#api/archive-api.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { isTrial } from "#api/trials.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
 import type { Permissions } from "#console/protocol.ts";
 import { pathTo } from "../browser/api.ts";
@@ -50,9 +51,10 @@ export const workflowRunColumns = (
   {
     title: "Workflow",
     wide: true,
-    cell: ({ metadata, spec: { workflowRef } }) =>
-      workflowRef === undefined ? (
-        <span class="dim">inline jobs</span>
+    // The Workflow of a trial may not exist.
+    cell: ({ metadata, spec: { workflowRef, trial } }) =>
+      workflowRef === undefined || trial !== undefined ? (
+        <span class="dim">{workflowRef?.name ?? "inline jobs"}</span>
       ) : (
         <a href={objectPath("workflows", metadata.namespace, workflowRef.name)}>{workflowRef.name}</a>
       ),
@@ -86,6 +88,7 @@ function Name({ run, gates, waits, isRetried }: NameProps) {
         {title ?? name}
       </a>
       {title !== undefined && <small> {name}</small>}
+      {isTrial(run) && <small> trial</small>}
       {(run.status?.attempt ?? 1) > 1 && <small> attempt {run.status?.attempt}</small>}
       {isFromArchive(run) && <small> archived{isRetried && ", retried later"}</small>}
       {parent !== undefined && <small> called by {parent}</small>}

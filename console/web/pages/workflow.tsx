@@ -2,6 +2,7 @@ import { useMemo, useRef } from "preact/hooks";
 import { useLocation } from "preact-iso";
 import { archiveSelector } from "#api/archive-api.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
+import { isTrial } from "#api/trials.ts";
 import type { WorkflowOutline } from "#console/protocol.ts";
 import { pathTo } from "../browser/api.ts";
 import { useWorkflowRuns } from "../live/archive.ts";
@@ -113,7 +114,7 @@ function RecentRuns({ namespace, name }: WorkflowPageProps) {
         <a href={withQuery(listPath(namespace, "workflowruns"), { workflow: name })}>View all runs</a>
       </div>
       <ArchiveError error={archive?.error} />
-      {synced && <RunPlot runs={runs} />}
+      {synced && <RunPlot runs={runs.filter((run) => !isTrial(run))} />}
       {error === undefined ? (
         <Table
           columns={workflowRunColumns(gates, waits, retriedRuns(all)).filter(({ title }) => title !== "Workflow")}

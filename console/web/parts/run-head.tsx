@@ -1,6 +1,7 @@
 import { isFromArchive, lookupName } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
+import { isTrial } from "#api/trials.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { jobCountsOf } from "#api/workflow-summary.ts";
 import type { Permissions } from "#console/protocol.ts";
@@ -37,7 +38,8 @@ export function RunHead({ run, called, inputs, may, isExplained, onAction }: Pro
   const parent = parentOf(run);
   const phase = runOutcome(status);
   const subject = { ...run, kind: "WorkflowRun" };
-  const workflow = parent === undefined && hasEnded(status?.phase) ? spec.workflowRef?.name : undefined;
+  const workflow =
+    parent === undefined && !isTrial(run) && hasEnded(status?.phase) ? spec.workflowRef?.name : undefined;
   return (
     <header class="head run-head">
       <div>
@@ -49,7 +51,8 @@ export function RunHead({ run, called, inputs, may, isExplained, onAction }: Pro
           <Duration of={status} />
           {status?.progress !== undefined && <span>{jobCountsOf(status)}</span>}
           {(status?.attempt ?? 1) > 1 && <span>attempt {status?.attempt}</span>}
-          {spec.workflowRef !== undefined && (
+          {isTrial(run) && <span>trial of {spec.workflowRef?.name ?? "inline jobs"}</span>}
+          {spec.workflowRef !== undefined && !isTrial(run) && (
             <span>
               Workflow <a href={objectPath("workflows", namespace, spec.workflowRef.name)}>{spec.workflowRef.name}</a>
             </span>

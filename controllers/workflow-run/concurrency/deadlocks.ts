@@ -2,6 +2,7 @@
  * Finds members of concurrency groups that wait for each other. The slots of `parallelism` and `max-parallel` are never part of such
  * a cycle, because a job gets them before it joins its group.
  */
+import { isTrial } from "#api/trials.ts";
 import { lowestLimit } from "#machines/concurrency/group.ts";
 import { byAge, idOf, type Member } from "./members.ts";
 
@@ -28,7 +29,7 @@ export function findDeadlocks(waiters: readonly Waiter[], deps: DeadlockDeps): M
   const blocked = new Set(waiters.flatMap(({ blocks }) => blocks));
   /** The older waiters that are not cancelled. */
   const older: Waiter[] = [];
-  for (const waiter of waiters.filter(({ group }) => blocked.has(group)).sort(byAge)) {
+  for (const waiter of waiters.filter(({ group }) => blocked.has(group)).sort(trialsLast)) {
     // The exact check is expensive, and there is rarely a cycle.
     const stuck = cycleOf(waiter, older) ? stuckAmong([...older, waiter].filter(deps.keepsWaiting), deps) : [];
     const cycle = stuck.includes(waiter) ? cycleOf(waiter, stuck) : undefined;
@@ -37,6 +38,9 @@ export function findDeadlocks(waiters: readonly Waiter[], deps: DeadlockDeps): M
   }
   return cycles;
 }
+
+/** A trial counts as newer than any other member, so that it is the member to cancel. */
+const trialsLast = (a: Member, b: Member) => Number(isTrial(a.run)) - Number(isTrial(b.run)) || byAge(a, b);
 
 function cycleOf(start: Waiter, waiters: readonly Waiter[]): Waiter[] | undefined {
   const visited = new Set<string>();

@@ -16,7 +16,10 @@ async function world(ci: WorkflowSpec, more: Record<string, WorkflowSpec> = {}) 
   const { plane } = stage;
   const all = async () => (await plane.client.of(workflowRuns).list({ namespace })).items;
   const create = (name: string, inputs = {}) =>
-    plane.create(workflowRuns, { metadata: { name, namespace }, spec: { workflowRef: { name: "ci" }, inputs } });
+    plane.create(workflowRuns, {
+      metadata: { name, namespace },
+      spec: { workflowRef: { name: "ci" }, inputs, ...(name.endsWith("-trial") && { trial: {} }) },
+    });
   return {
     plane,
     all,
@@ -65,6 +68,25 @@ test.each(levels)("cancel-in-progress ends the previous %s", async (_, reason, s
   await inTurn("a", "b", "c");
   expect(await ends()).toEqual([1, reason, "Succeeded", "Succeeded"]);
   expect((await all())[0]?.status?.message).toContain("WorkflowRun b in concurrency group");
+});
+
+test.each(levels)("a trial takes the place of another trial, but not of a deployed %s", async (_, reason, spec) => {
+  const { inTurn, ends } = await world(spec("g"));
+  await inTurn("a", "b", "c-trial", "d-trial");
+  expect(await ends()).toEqual([1, "Succeeded", "Succeeded", reason, "Succeeded"]);
+});
+
+test.each(levels)("a deployed %s cancels a trial, and the next trial waits", async (_, reason, spec) => {
+  const { inTurn, ends } = await world(spec({ group: "g", "cancel-in-progress": true }));
+  await inTurn("a-trial", "b", "c-trial");
+  expect(await ends()).toEqual([1, reason, "Succeeded", "Succeeded"]);
+});
+
+test("a Workflow that a trial calls does not cancel a deployed run", async () => {
+  const called = { concurrency: { group: "g", "cancel-in-progress": true }, jobs: { a: waits("1m") } };
+  const { inTurn, ends } = await world({ jobs: { call: { uses: "called" } } }, { called });
+  await inTurn("a", "b-trial");
+  expect((await ends()).slice(1)).toEqual(["Succeeded", "Succeeded", "Succeeded", "Succeeded"]);
 });
 
 test("simultaneous runs take turns by group, ignoring case", async () => {

@@ -1,3 +1,4 @@
+import { isTrial } from "#api/trials.ts";
 import type { GroupFacts, GroupMember, PreviousWork } from "#machines/concurrency/group.ts";
 import type { concurrencyMachine } from "#machines/concurrency/machine.ts";
 import type { Observers } from "#machines/lib/observe.ts";
@@ -23,6 +24,7 @@ function memberFacts(member: Member): GroupMember {
   return {
     name: nameOf(member),
     phase,
+    ...(isTrial(member.run) && { isTrial: true }),
     ...(isReserved && { isReserved }),
     ...(cancelInProgress && { cancelInProgress }),
     ...(queue && { queue }),

@@ -4,6 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { snapshotName } from "#api/names.ts";
 import { actions, workflowRuns, workflows } from "#api/resources.ts";
+import { isTrial } from "#api/trials.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
@@ -27,7 +28,7 @@ import { inputsOfRun } from "#workflows/run-inputs.ts";
 import { withSizeLimits } from "#workflows/run-size.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { readSnapshot, type Snapshot, snapshotOf } from "#workflows/snapshot.ts";
-import { asSubmitted } from "#workflows/submitted.ts";
+import { submittedFinder } from "#workflows/submitted.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { runValues } from "#workflows/values.ts";
 import { planIn, type Source } from "./context.ts";
@@ -102,11 +103,10 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
   async function gather(run: WorkflowRun): Promise<{ workflow?: Workflow; spec?: Spec; used: CollectResult }> {
     const { namespace } = run.metadata;
     // A cache can still have the previous version of a template that was applied just before the run was created.
-    const finder = {
-      workflow: async (name: string) =>
-        asSubmitted(run, await orNothing(client.of(workflows).get({ name, namespace }))),
-      action: (name: string) => orNothing(client.of(actions).get({ name, namespace })),
-    };
+    const finder = submittedFinder(run, {
+      workflow: (name) => orNothing(client.of(workflows).get({ name, namespace })),
+      action: (name) => orNothing(client.of(actions).get({ name, namespace })),
+    });
     const { jobs, workflowRef } = run.spec;
     const workflow = workflowRef && (await finder.workflow(workflowRef.name));
     const spec = jobs === undefined ? workflow?.spec : { jobs };
@@ -158,7 +158,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     async freeze(run, name) {
       const { workflow, spec, used } = await gather(run);
       if (spec === undefined || !used.ok) return;
-      const isNumbered = [spec, ...used.workflows.map((each) => each.spec)].some(hasRunNumbers);
+      const isNumbered = !isTrial(run) && [spec, ...used.workflows.map((each) => each.spec)].some(hasRunNumbers);
       const number = isNumbered && workflow !== undefined ? await assignRunNumber(client, workflow, run) : 1;
       const numbered = (each: Workflow): Workflow => ({
         ...each,

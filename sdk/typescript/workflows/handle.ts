@@ -27,7 +27,8 @@ export async function createWorkflowRun(
   { client, namespace }: ClientContext,
 ): Promise<WorkflowRun> {
   const name = run.spec.workflowRef?.name;
-  if (name !== undefined) await client.of(workflows).get({ name, namespace });
+  if (name !== undefined && !Object.hasOwn(run.spec.trial?.workflows ?? {}, name))
+    await client.of(workflows).get({ name, namespace });
   return client
     .of(workflowRuns)
     .create({ ...run, metadata: { ...run.metadata, namespace } }, { fieldValidation: "Strict" });

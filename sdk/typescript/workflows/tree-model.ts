@@ -11,6 +11,7 @@ import type {
   WorkflowRunPhase,
 } from "#api/kinds/workflow-run.ts";
 import type { Condition } from "#api/meta.ts";
+import { isTrial } from "#api/trials.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { jobCountsOf, stepMessage, waitOf } from "#api/workflow-summary.ts";
 import { formatDuration } from "#util/duration.ts";
@@ -54,6 +55,7 @@ export function treeOf(run: WorkflowRun, now: number, order?: readonly string[],
     phase: status?.phase ?? "Pending",
     durationMs: runningMsOf(status ?? {}, now),
     remarks: [
+      ...(isTrial(run) ? ["trial"] : []),
       ...attemptOf(status ?? {}),
       ...(counts === undefined ? [] : [counts]),
       ...(leftOut === 0 ? [] : [`${leftOut} left out`]),

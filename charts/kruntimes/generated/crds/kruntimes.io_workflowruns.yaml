@@ -127,7 +127,7 @@ spec:
                     - name
                   properties:
                     name:
-                      description: Name of a Workflow in the same namespace.
+                      description: Name of a Workflow in the same namespace, or in `trial.workflows`.
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
@@ -649,6 +649,20 @@ spec:
                         description: The other keys of the job, as they are written in a GitHub workflow. Requires `spec.github`.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
+                trial:
+                  description: Makes the run a trial, which uses these definitions instead of stored objects with the same names. A trial does not count as a result of its Workflow, and displaces only other trials from concurrency groups. The runs that a trial calls have an empty value. This field cannot be changed.
+                  type: object
+                  properties:
+                    workflows:
+                      description: Specs of Workflows, by name.
+                      type: object
+                      maxProperties: 101
+                      x-kubernetes-preserve-unknown-fields: true
+                    actions:
+                      description: Specs of Actions, by name.
+                      type: object
+                      maxProperties: 100
+                      x-kubernetes-preserve-unknown-fields: true
                 github:
                   description: The event, the commit and the workflow files of this run, if its Workflow was imported from GitHub Actions or calls such a Workflow.
                   type: object

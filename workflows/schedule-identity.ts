@@ -1,8 +1,7 @@
 /** Recognizes the entries of `on.schedule` after an edit. Entries have no names, so they are matched by similarity. */
 
-import type { ObservedSchedule } from "#api/kinds/workflow.ts";
 import { hash8 } from "#util/hash.ts";
-import type { Schedule } from "#workflows/plain/triggers.ts";
+import type { Schedule } from "./plain/triggers.ts";
 
 /** An unchanged entry outweighs every edited entry. Any two of the other fields outweigh the third. */
 const weights = [
@@ -22,14 +21,14 @@ export const fingerprintOf = (entry: Schedule): Fingerprint => ({
 });
 
 /** A field that an earlier release did not record counts as unchanged. */
-const similarity = (old: ObservedSchedule, entry: Fingerprint): number =>
+const similarity = (old: Partial<Fingerprint>, entry: Fingerprint): number =>
   weights.reduce((sum, [key, weight]) => ((old[key] ?? entry[key]) === entry[key] ? sum + weight : sum), 0);
 
 /**
  * Returns the predecessor of each entry, or undefined for a new entry. The most similar pairs are matched first, and the position
  * in the list only breaks ties.
  */
-export function findPredecessors<Old extends ObservedSchedule>(
+export function findPredecessors<Old extends Partial<Fingerprint>>(
   previous: readonly Old[],
   entries: readonly Fingerprint[],
 ): (Old | undefined)[] {

@@ -1,0 +1,73 @@
+/**
+ * Validates the definitions in `spec.trial` like stored Workflows and Actions. The CRD has no schema for them, because that
+ * would slow down every status write.
+ */
+import { Ajv, type ErrorObject } from "ajv";
+import { kinds } from "#api/crd/kinds.ts";
+import { pruned } from "#api/crd/pruned.ts";
+import { type FieldError, fieldPath } from "#api/field-error.ts";
+import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { type TrialDefinition, trialDefinitions } from "#api/trials.ts";
+import { validateCreate } from "#api/validation/index.ts";
+import { invalid } from "#api/validation/rule.ts";
+import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
+import { stringConditionMessages } from "#workflows/string-conditions.ts";
+import { definitionWarnings } from "./definition-warnings.ts";
+import type { Lookups } from "./lookups.ts";
+
+let ajv: Ajv | undefined;
+
+export async function trialErrors(run: WorkflowRun, lookups: Lookups): Promise<FieldError[]> {
+  const errors: FieldError[] = [];
+  for (const definition of trialDefinitions(run.spec)) {
+    for (const error of await definitionErrors(run, definition, lookups))
+      errors.push({ ...error, path: error.path.replace(/^(spec|metadata\.name)/, () => definition.path) });
+  }
+  return errors;
+}
+
+/** Requires a run that has no {@link trialErrors}. */
+export function trialWarnings(run: WorkflowRun): string[] {
+  return trialDefinitions(run.spec).flatMap(({ kind, name, spec: given }) => {
+    const spec = pruned(given, kinds[kind].spec);
+    const warnings =
+      kind === "Workflow" ? definitionWarnings(spec as WorkflowSpec) : stringConditionMessages(spec as ActionSpec);
+    return warnings.map((warning) => `${kind} ${name}: ${warning}`);
+  });
+}
+
+/** The paths of the errors are relative to a stored object. */
+async function definitionErrors(
+  run: WorkflowRun,
+  { kind, name, spec: given }: TrialDefinition,
+  lookups: Lookups,
+): Promise<readonly FieldError[]> {
+  const schema = kinds[kind].spec;
+  const unknown: FieldError[] = [];
+  const spec = pruned(given, schema, (path) =>
+    unknown.push(invalid(fieldPath("spec", ...path), "unknown field", "Remove it, or correct its name.")),
+  );
+  if (unknown.length > 0) return unknown;
+  // Ajv compiles each schema once.
+  ajv ??= new Ajv({ strict: false, validateFormats: false });
+  if (!ajv.validate(schema, spec)) return (ajv.errors ?? []).slice(0, 1).map(schemaError);
+  const object = { metadata: { ...run.metadata, name }, spec };
+  const errors = validateCreate(kind, object);
+  if (errors.length > 0) return errors;
+  if (kind === "Workflow") return lookups.inSlices(findingErrors(spec as WorkflowSpec));
+  const compiled = await lookups.inSlices(compilingAction(spec as ActionSpec));
+  return compiled.ok ? [] : compiled.errors;
+}
+
+function schemaError({ instancePath, keyword, params, message = "is invalid" }: ErrorObject): FieldError {
+  const segments = instancePath
+    .split("/")
+    .slice(1)
+    .map((segment) => segment.replaceAll("~1", "/").replaceAll("~0", "~"));
+  const path = fieldPath("spec", ...segments);
+  const type = "FieldValueInvalid";
+  if (keyword === "enum") return { path, type, message: `must be one of ${params.allowedValues.join(", ")}` };
+  if (keyword === "type") return { path, type, message: `must be of type ${params.type}` };
+  return { path, type, message };
+}
