@@ -41,6 +41,8 @@ export const agentVersions = {
   sourceUploads: 8,
   /** Keeps the included store running for a workspace whose save is only expected. */
   expectedSaves: 8,
+  /** Masks the values of `shared.maskedKeys`. */
+  maskedKeys: 8,
   /** Keeps a copy of each log in the Pod even if the Runtime stores no logs. */
   logCopies: 8,
   /** Records the retention of artifacts. */
@@ -91,6 +93,7 @@ export function requiredAgentVersion({ spec, status }: Pick<Run, "spec" | "statu
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
   if (initialInputOf(spec) !== undefined) return agentVersions.initialFiles;
   if (task?.retentionDays !== undefined && task.shared === undefined) return agentVersions.artifactRetention;
+  if (task?.shared?.maskedKeys !== undefined) return agentVersions.maskedKeys;
   if (identity !== undefined) return agentVersions.identity;
   if (isAnySet(retryPolicy?.maxBackoff, retryPolicy?.retryableExitCodes)) return agentVersions.retrySelection;
   // Only the worker can recognize an application, so this relies on the usual names. An older agent would fail every call.

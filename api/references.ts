@@ -1,4 +1,5 @@
-import type { Run } from "./kinds/run.ts";
+import type { FieldError } from "./field-error.ts";
+import type { EnvVar, Run } from "./kinds/run.ts";
 import type { RuntimeSpec } from "./kinds/runtime.ts";
 import type { ReferenceKind } from "./pod-layout.ts";
 import { identityKey, offeredIdentityKeys } from "./program-identity.ts";
@@ -22,18 +23,39 @@ export function referencesOf({ spec }: Pick<Run, "spec">): readonly Reference[] 
     found.push({ kind: "Secret", name: credentials, path: "spec.source.credentialsSecretName" });
   }
   for (const [index, { valueFrom }] of (spec.env ?? []).entries()) {
-    const at = `spec.env[${index}].valueFrom`;
-    const { secretKeyRef, configMapKeyRef } = valueFrom ?? {};
-    if (secretKeyRef) found.push({ kind: "Secret", name: secretKeyRef.name, path: `${at}.secretKeyRef.name` });
-    if (configMapKeyRef) {
-      found.push({ kind: "ConfigMap", name: configMapKeyRef.name, path: `${at}.configMapKeyRef.name` });
-    }
+    if (valueFrom) found.push(...referencesIn(valueFrom, `spec.env[${index}].valueFrom`));
   }
   return found;
 }
 
+export type ValueFrom = NonNullable<EnvVar["valueFrom"]>;
+
+/** Returns the object that a `valueFrom` refers to. */
+export function referencesIn({ secretKeyRef, configMapKeyRef }: ValueFrom, path: string): Reference[] {
+  if (secretKeyRef) return [{ kind: "Secret", name: secretKeyRef.name, path: `${path}.secretKeyRef.name` }];
+  return configMapKeyRef
+    ? [{ kind: "ConfigMap", name: configMapKeyRef.name, path: `${path}.configMapKeyRef.name` }]
+    : [];
+}
+
+/** Runs may use only the Secrets and ConfigMaps that the Runtime lists. */
+export function unlistedErrors(
+  references: readonly Reference[],
+  runtimeName: string,
+  runtime: RuntimeSpec,
+): FieldError[] {
+  return references
+    .filter((reference) => !isListed(runtime, reference))
+    .map(({ kind, name, path }) => ({
+      path,
+      message: `Runtime ${runtimeName} does not list ${kind} ${name}`,
+      advice: `Add it to spec.${listedIn[kind]} of the Runtime, or use a ${kind} that is already listed.`,
+      type: "FieldValueForbidden",
+    }));
+}
+
 /** Whether the Runtime's Runs may refer to the object. */
-export function isListed(runtime: Pick<RuntimeSpec, "secrets" | "configMaps">, { kind, name }: Reference): boolean {
+function isListed(runtime: Pick<RuntimeSpec, "secrets" | "configMaps">, { kind, name }: Reference): boolean {
   return (runtime[listedIn[kind]] ?? []).includes(name);
 }
 
@@ -50,6 +72,10 @@ export function listedKeys(runtime: Pick<RuntimeSpec, "secrets" | "configMaps" |
 
 /** Returns the {@link listedKeys} that a Run needs, sorted. */
 export function requiredKeys(run: Pick<Run, "spec">): string[] {
-  const { identity } = run.spec;
-  return [...new Set(referencesOf(run).map(referenceKey)), ...(identity ? [identityKey(identity)] : [])].sort();
+  const { identity, mode } = run.spec;
+  const masked = (mode?.task?.shared?.maskedKeys ?? []).map(({ name }) => ({ kind: "Secret" as const, name }));
+  return [
+    ...new Set([...referencesOf(run), ...masked].map(referenceKey)),
+    ...(identity ? [identityKey(identity)] : []),
+  ].sort();
 }

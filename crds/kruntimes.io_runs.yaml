@@ -279,6 +279,29 @@ spec:
                             maskOutputs:
                               description: If true, a Secret's value in an output is replaced with `***`, instead of failing the Run.
                               type: boolean
+                            maskedKeys:
+                              description: Keys of other Secrets, whose values are treated like the values of `maskedSecret`.
+                              type: array
+                              maxItems: 256
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: object
+                                required:
+                                  - name
+                                  - key
+                                properties:
+                                  name:
+                                    description: Name of the Secret.
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                                  key:
+                                    description: Key in the Secret.
+                                    type: string
+                                    pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    minLength: 1
+                                    maxLength: 253
                             maskedSecret:
                               description: Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.
                               type: string

@@ -2,6 +2,7 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { collectTemplates, templatesOf } from "#workflows/collect-templates.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
+import { unlistedReferenceErrors } from "#workflows/value-from/unlisted.ts";
 import type { Lookups } from "./lookups.ts";
 
 /** Compiles a workflow with the current versions of the Actions and Workflows that it uses. A missing template is an error. */
@@ -20,14 +21,17 @@ export async function compileLive(
 }
 
 /**
- * Returns warnings for templates that a Workflow uses and that are missing or do not match yet. They are not errors, because
- * files may be applied in any order. A WorkflowRun requires all of them.
+ * Returns warnings for the templates, Secrets and ConfigMaps that a Workflow uses and that are not available yet. They
+ * are not errors, because files may be applied in any order. A WorkflowRun requires all of them.
  */
 export async function usageWarnings(
   spec: WorkflowSpec,
   namespace: string,
-  lookups: Pick<Lookups, "workflow" | "action" | "inSlices">,
+  lookups: Pick<Lookups, "workflow" | "action" | "runtime" | "inSlices">,
 ): Promise<readonly string[]> {
   const compiled = await compileLive(spec, namespace, lookups);
-  return compiled.ok ? [] : compiled.errors.map(({ path, message }) => `${path}: ${message}`);
+  const errors = compiled.ok
+    ? await unlistedReferenceErrors(compiled.plan, (name) => lookups.runtime(namespace, name))
+    : compiled.errors;
+  return errors.map(({ path, message }) => `${path}: ${message}`);
 }

@@ -2,7 +2,7 @@ import type { FieldError } from "#api/field-error.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { identityErrors } from "#api/program-identity.ts";
-import { isListed, listedIn, referencesOf, requiredKeys } from "#api/references.ts";
+import { referencesOf, requiredKeys, unlistedErrors } from "#api/references.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { unreadable } from "#workflows/artifacts.ts";
 import type { Check } from "./check.ts";
@@ -19,7 +19,7 @@ export async function runtimeErrors(run: Run, namespace: string, lookups: Lookup
   const runtime = asks ? await lookups.runtime(namespace, run.spec.runtime) : undefined;
   if (runtime === undefined) return [];
   return [
-    ...referenceErrors(run, runtime.spec),
+    ...unlistedErrors(referencesOf(run), run.spec.runtime, runtime.spec),
     ...identityErrors(run.spec.identity, run.spec.runtime, runtime.spec.identity),
     ...artifactErrors(run, runtime.spec),
     ...pauseErrors(run, runtime.spec),
@@ -36,18 +36,6 @@ function pauseErrors({ spec }: Run, runtime: RuntimeSpec): FieldError[] {
   if (field === undefined || runtime.artifactStore !== undefined) return [];
   const message = `Runtime ${spec.runtime} has no artifactStore to save the session's files to`;
   return [invalid(`spec.mode.session.${field}`, message, "Set spec.artifactStore of the Runtime.")];
-}
-
-/** Runs may use only the Secrets and ConfigMaps that the Runtime lists. */
-function referenceErrors(run: Run, runtime: RuntimeSpec): FieldError[] {
-  return referencesOf(run)
-    .filter((reference) => !isListed(runtime, reference))
-    .map((reference) => ({
-      path: reference.path,
-      message: `Runtime ${run.spec.runtime} does not list ${reference.kind} ${reference.name}`,
-      advice: `Add it to spec.${listedIn[reference.kind]} of the Runtime, or use a ${reference.kind} that is already listed.`,
-      type: "FieldValueForbidden",
-    }));
 }
 
 /** An agent reads artifacts through the store of its own Runtime. */

@@ -32,6 +32,7 @@ const lookups = {
   async action(_: string, name: string): Promise<Action | undefined> {
     return name === "lint" ? { metadata: { uid: "uid", name }, spec: lint } : undefined;
   },
+  runtime: async () => undefined,
   inSlices: async <T>(work: Work<T>): Promise<T> => finish(work),
 };
 

@@ -9,6 +9,7 @@ import { gateConditionMessages } from "#workflows/gate-conditions.ts";
 import { inputValues } from "#workflows/inputs.ts";
 import { type Compiled, callOf, type WorkflowPlan } from "#workflows/plan.ts";
 import { stringConditionMessages } from "#workflows/string-conditions.ts";
+import { unlistedReferenceErrors } from "#workflows/value-from/unlisted.ts";
 import { artifactWarnings } from "./artifact-warnings.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
 import type { Check } from "./check.ts";
@@ -44,6 +45,11 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
   if (compiled?.ok === false) return verdictOf(compiled.errors);
   const contextErrors = await githubContextErrors(object, compiled?.plan, (name) => lookups.workflow(namespace, name));
   if (contextErrors.length > 0) return verdictOf(contextErrors);
+  // Nobody would see the rejection of a scheduled run, so its step fails instead.
+  if (compiled !== undefined && requester?.username !== controller) {
+    const unlisted = await unlistedReferenceErrors(compiled.plan, (name) => lookups.runtime(namespace, name));
+    if (unlisted.length > 0) return verdictOf(unlisted);
+  }
   const warnings = compiled === undefined ? [] : await artifactWarnings(compiled.plan, namespace, lookups);
   return verdictOf(unusedErrors(), [
     ...changedByYaml(object.spec),

@@ -11,7 +11,7 @@ import { embeddedValues } from "./embedded-values.ts";
 import { type Env, scriptVariables, type ValueOrigins } from "./env.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { formatErrors } from "./field-error.ts";
-import { type RetryPlan, type Shell, type StepPlan, scriptOf } from "./plan.ts";
+import { type JobPlan, type RetryPlan, type Shell, type StepPlan, scriptOf } from "./plan.ts";
 import { compileScript } from "./script/compile-script.ts";
 import { type Language, languageOf } from "./script/language.ts";
 import { withWorkingDirectoryInPath } from "./script/python-path.ts";
@@ -24,6 +24,7 @@ export interface ChildRunInput extends ValueOrigins {
   readonly runtime: string;
   readonly resources?: RunSpec["resources"] | undefined;
   readonly identity?: RunSpec["identity"] | undefined;
+  readonly maskedKeys?: JobPlan["maskedKeys"];
   readonly step: StepPlan;
   /** For a step of an Action, the name of the step that uses the Action. */
   readonly parent?: string | undefined;
@@ -128,7 +129,7 @@ export function stepRun(input: Omit<ChildRunInput, "language" | "values" | "env"
     },
     spec: {
       runtime,
-      ...spec,
+      ...withMasks(spec, input.maskedKeys),
       ...(input.resources && { resources: input.resources }),
       ...(input.identity && { identity: input.identity }),
       workspace: { name: input.workspace, kind: "PersistentWorkspace", apiGroup: apiVersion },
@@ -136,6 +137,12 @@ export function stepRun(input: Omit<ChildRunInput, "language" | "values" | "env"
       ...(step.retry && { retryPolicy: retryPolicyOf(step.retry) }),
     },
   };
+}
+
+function withMasks(spec: StepRunSpec, keys: JobPlan["maskedKeys"]): StepRunSpec {
+  if (keys === undefined) return spec;
+  const task = spec.mode?.task;
+  return { ...spec, mode: { task: { ...task, shared: { ...task?.shared, maskedKeys: [...keys] } } } };
 }
 
 function retryPolicyOf({

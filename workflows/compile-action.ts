@@ -10,6 +10,7 @@ import { compileInputs } from "./inputs.ts";
 import { plainSteps } from "./plain/steps.ts";
 import type { ActionPlan, Compiled, Where } from "./plan.ts";
 import { unchecked } from "./uses.ts";
+import { valueFromErrors } from "./value-from/expression-errors.ts";
 
 type Spec = Pick<ActionSpec, "steps" | "outputs" | "inputs" | "env">;
 
@@ -34,6 +35,7 @@ export function* compilingAction(
     foreign.length > 0 ? { steps: [], errors: foreign } : yield* compileSteps(plain, context);
   const { texts: outputs, errors: outputErrors } = compileOutputs(spec.outputs, scopes.outputs, under(path, "outputs"));
   const all: FieldError[] = [...formErrors, ...errors, ...envErrors, ...stepErrors, ...outputErrors];
+  all.push(...valueFromErrors({ env, steps, outputs }, path));
   return all.length > 0 ? { ok: false, errors: all } : { ok: true, plan: { steps, env, inputs, outputs } };
 }
 

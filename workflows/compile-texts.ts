@@ -1,16 +1,19 @@
 import { isReservedVariable, variableName } from "#api/environment.ts";
 import { forbidden, invalid, tooLong } from "#api/validation/rule.ts";
 import { compileTemplate, type Template } from "./expressions/compile.ts";
+import type { ExternalValue } from "./expressions/external-value.ts";
 import { limits } from "./expressions/limits.ts";
 import type { Scope } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import type { EnvPlan } from "./plan.ts";
+import { compileValueFrom, isValueFrom } from "./value-from/compile.ts";
 import { truthWords } from "./yaml-words.ts";
 
 const noEnv: { env: EnvPlan; errors: readonly FieldError[] } = { env: new Map(), errors: [] };
 
 /**
- * Compiles the variables of a workflow, Action, job or step. Values are strings with expressions, numbers or booleans.
+ * Compiles the variables of a workflow, Action, job or step. Values are strings with expressions, numbers, booleans
+ * or references to Secrets and ConfigMaps.
  */
 export function compileEnv(
   spec: Readonly<Record<string, unknown>> | undefined,
@@ -18,15 +21,21 @@ export function compileEnv(
   path: string,
 ): { env: EnvPlan; errors: readonly FieldError[] } {
   if (spec === undefined) return noEnv;
-  const env = new Map<string, Template>();
+  const env = new Map<string, Template & { external?: ExternalValue }>();
   const errors: FieldError[] = [];
   for (const [name, given] of Object.entries(spec)) {
     const at = under(path, name);
     // `NAME:` with no value.
     const value = given ?? "";
     errors.push(...nameErrors(name, at));
+    if (isValueFrom(value)) {
+      const external = compileValueFrom(value, at, errors);
+      env.set(name, { text: "", expressions: [], ...(external && { external }) });
+      continue;
+    }
     if (typeof value !== "string" && typeof value !== "number" && typeof value !== "boolean") {
-      const advice = "Use a string, a number or a boolean. To pass a list or an object, encode it as a JSON string.";
+      const advice =
+        "Use a string, a number, a boolean or valueFrom. To pass a list or an object, encode it as a JSON string.";
       errors.push(invalid(at, "the value of a variable must be a scalar", advice));
       continue;
     }

@@ -24,6 +24,8 @@ import { scheduleErrors } from "./scheduled-run.ts";
 import { compileSource, jobSourceErrors } from "./source.ts";
 import { stepKind } from "./steps/kinds.ts";
 import type { Uses } from "./uses.ts";
+import { valueFromErrors } from "./value-from/expression-errors.ts";
+import { withMaskedKeys } from "./value-from/references.ts";
 import { compileWebhook } from "./webhook-trigger.ts";
 
 export { compileAction, compilingAction } from "./compile-action.ts";
@@ -117,7 +119,8 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
     if (job === undefined) continue;
     const { plan, errors: problems } = yield* compileJob(id, job, context);
     errors.push(...problems, ...jobSourceErrors(source, plan));
-    plans.set(id, plan);
+    errors.push(...valueFromErrors({ ...plan, steps: stepsOf(plan) }, plan.path, env));
+    plans.set(id, withMaskedKeys(plan, env, errors));
   }
   const { texts: outputs, errors: outputErrors } = compileOutputs(
     on.outputs,

@@ -3,6 +3,7 @@ import { workflowSecrets } from "#api/labels.ts";
 import { boundOf } from "#api/schema.ts";
 import type { Expression } from "./expressions/compile.ts";
 import { type ContextValues, evaluateExpression, evaluateTemplate } from "./expressions/evaluate.ts";
+import { ExternalValue } from "./expressions/external-value.ts";
 import { limits } from "./expressions/limits.ts";
 import { SecretReference } from "./expressions/secrets.ts";
 import type { EnvPlan } from "./plan.ts";
@@ -11,7 +12,7 @@ import { checkCertainUse, checkValue, namesProgram } from "./script/shell-values
 import { encodeWords, splitWords } from "./script/words.ts";
 
 /** Variables by name. */
-export type Env = Readonly<Record<string, string | SecretReference>>;
+export type Env = Readonly<Record<string, string | SecretReference | ExternalValue>>;
 
 export type EnvResult =
   | { readonly ok: true; readonly env: Env }
@@ -28,19 +29,22 @@ export function evaluateEnv(plan: EnvPlan, values: ContextValues, outer: Env = {
   const own: [string, Env[string]][] = [];
   for (const [name, template] of plan) {
     const whole = template.expressions.find(({ start, end }) => end - start === template.text.length);
-    const secret = whole && secretOf(whole, values);
-    const result = secret ? { ok: true as const, value: secret } : evaluateTemplate(template, values);
+    const placeholder = template.external ?? (whole && placeholderOf(whole, values));
+    const result = placeholder ? { ok: true as const, value: placeholder } : evaluateTemplate(template, values);
     if (!result.ok) return { ok: false, message: `env "${name}": ${result.message}` };
     own.push([name, result.value]);
   }
   return { ok: true, env: { ...outer, ...Object.fromEntries(own) } };
 }
 
-/** Returns the secret that an expression passes through, as `secrets.NAME` or as `env.NAME` of a variable that is a secret. */
-export function secretOf({ secret, tree, references }: Expression, values: ContextValues): SecretReference | undefined {
+/** Returns the value that an expression passes through without reading it, as `secrets.NAME` or `env.NAME`. */
+export function placeholderOf(
+  { secret, tree, references }: Expression,
+  values: ContextValues,
+): SecretReference | ExternalValue | undefined {
   const [context, name = ""] = references.get(tree)?.path ?? [];
   const value = context === "env" ? (values.env as Env | undefined)?.[name] : secret;
-  return value instanceof SecretReference ? value : undefined;
+  return value instanceof SecretReference || value instanceof ExternalValue ? value : undefined;
 }
 
 export type Variables =
@@ -71,6 +75,10 @@ export function scriptVariables(
       variables.push({ name, valueFrom: { secretKeyRef: { name: workflowSecrets, key: value.key } } });
       return undefined;
     }
+    if (value instanceof ExternalValue) {
+      variables.push({ name, valueFrom: value.valueFrom });
+      return undefined;
+    }
     length += value.length;
     const bytes = Buffer.byteLength(value);
     if (bytes > limits.variableBytes) {
@@ -88,9 +96,10 @@ export function scriptVariables(
     if (error !== undefined) return { ok: false, message: error };
   }
   for (const { name, expression, words, sites = [] } of script.variables) {
-    const secret = secretOf(expression, values);
-    if (secret !== undefined) {
-      add(name, secret, name);
+    const placeholder = placeholderOf(expression, values);
+    if (placeholder !== undefined) {
+      if (placeholder instanceof ExternalValue) variables.push({ name, valueFrom: placeholder.required });
+      else add(name, placeholder, name);
       continue;
     }
     const result = evaluateExpression(expression, values, script.text);

@@ -8,6 +8,7 @@ import type { Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { RetryRules } from "#api/runs.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
 import type { ContextValues, Evaluated } from "./expressions/evaluate.ts";
+import type { ExternalValue } from "./expressions/external-value.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
 import type { InputPlan, InputValue } from "./inputs.ts";
 import type { JobForm, WorkflowForm } from "./plain/github-forms.ts";
@@ -17,8 +18,8 @@ import type { ResourcesPlan } from "./resources.ts";
 import type { StepTask } from "./runner-protocol.ts";
 import type { Language } from "./script/language.ts";
 
-/** Variables by name. */
-export type EnvPlan = ReadonlyMap<string, Template>;
+/** Variables by name. A variable with `valueFrom` has `external`, and an empty template. */
+export type EnvPlan = ReadonlyMap<string, Template & { readonly external?: ExternalValue }>;
 
 /** A literal boolean, or a condition to evaluate later. */
 export type Flag = boolean | Condition;
@@ -202,6 +203,8 @@ export interface JobPlan {
   /** Defaults to success(). */
   readonly if?: Condition;
   readonly env: EnvPlan;
+  /** The keys of Secrets that the job reads with `valueFrom`. Every step masks them, because steps share their files. */
+  readonly maskedKeys?: readonly { readonly name: string; readonly key: string }[];
   /** Declared outputs by name. A job that calls a Workflow declares none, and has the Workflow's outputs. */
   readonly outputs: ReadonlyMap<string, Template>;
   readonly timeoutMs?: number;

@@ -54,7 +54,8 @@ const Expression = (description: string, maxLength = 8192) => Type.String({ desc
 const Env = () =>
   Type.Optional(
     MapOf(AnyValue(), {
-      description: "Environment variables. Each value can be a string, a number or a boolean.",
+      description:
+        "Environment variables. Each value can be a string, a number or a boolean. To read a Secret or ConfigMap that the Runtime lists, use `{valueFrom: ...}` with a `secretKeyRef` or a `configMapKeyRef`, as in a Run.",
       maxProperties: 256,
     }),
   );

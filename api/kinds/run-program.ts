@@ -2,7 +2,7 @@
 
 import { Type } from "@sinclair/typebox";
 import { maxRetentionDays } from "../artifact-retention.ts";
-import { AtomicList, Duration, ObjectName, Quantity, WorkingPath } from "../schema.ts";
+import { AtomicList, DataKey, Duration, ObjectName, Quantity, WorkingPath } from "../schema.ts";
 import { maxInlineArchiveBytes } from "../source.ts";
 import { UploadRef } from "../upload-api.ts";
 import { ChunkSpec } from "./chunk.ts";
@@ -62,6 +62,8 @@ export const Source = Type.Object(
   },
 );
 
+export const maxMaskedKeys = 256;
+
 export const Mode = Type.Object(
   {
     task: Type.Optional(
@@ -91,6 +93,15 @@ export const Mode = Type.Object(
                     description:
                       "If true, a Secret's value in an output is replaced with `***`, instead of failing the Run.",
                   }),
+                ),
+                maskedKeys: Type.Optional(
+                  AtomicList(
+                    Type.Object({ name: ObjectName("Name of the Secret."), key: DataKey("Key in the Secret.") }),
+                    {
+                      description: "Keys of other Secrets, whose values are treated like the values of `maskedSecret`.",
+                      maxItems: maxMaskedKeys,
+                    },
+                  ),
                 ),
                 maskedSecret: Type.Optional(
                   ObjectName(

@@ -1,7 +1,7 @@
 /** `krt workflow exec` creates an ordinary Run in a job's workspace, so admission checks the user's `use` permission. */
-import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels, workflowSecrets } from "#api/labels.ts";
-import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
+import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { whyNotReusable } from "#machines/workflow-action/partial-jobs.ts";
@@ -47,7 +47,7 @@ export async function execInJob(
   const spec = {
     runtime: found.spec.runtime,
     workspace: { name },
-    mode: { task: { args, shared: { maskedSecret: workflowSecrets } } },
+    mode: { task: { args, shared: { maskedSecret: workflowSecrets, ...(await masksOf(steps, cluster)) } } },
     ...(timeout !== undefined && { timeout: formatDuration(timeout) }),
   };
   const metadata = {
@@ -56,6 +56,17 @@ export async function execInJob(
     annotations: { [annotations.execJob]: id },
   };
   return followRun(await createRun({ metadata, spec }, cluster), cluster);
+}
+
+/** The command masks the same values as the job's steps, which all have the same list. */
+async function masksOf(steps: readonly StepStatus[], { client, namespace }: ClusterContext) {
+  for (const { runName: name } of steps.flatMap((step) => step.steps ?? [step])) {
+    const run = name === undefined ? undefined : await orNothing(client.of(runs).get({ name, namespace }));
+    if (run === undefined) continue;
+    const maskedKeys = run.spec.mode?.task?.shared?.maskedKeys;
+    return maskedKeys && { maskedKeys };
+  }
+  return undefined;
 }
 
 function selectJob({ metadata, status }: WorkflowRun, wanted: string | undefined): [string, JobStatus] {

@@ -16,6 +16,7 @@ import { onThisMachine, runtimeNames, thisMachine } from "../manifests/this-mach
 import { checkActArguments, unreadFileHints } from "./act-hints.ts";
 import { withBuiltInRuntimes } from "./built-in-runtimes.ts";
 import { readSecrets, type SecretFlags, withSecrets } from "./secrets.ts";
+import { withListedReferences, withReferencedSecrets } from "./value-from.ts";
 
 export interface PrepareOptions extends SecretFlags, GithubFlags {
   readonly namespace: string | undefined;
@@ -53,7 +54,8 @@ export async function prepare(given: readonly string[], options: PrepareOptions,
   const triggered = given.length > 0 ? [] : paths.flatMap((path) => manifests.filter((one) => isWorkflowOf(path, one)));
   const asked = options.workflows.length > 0 ? options.workflows : triggered.map(({ object }) => object.metadata.name);
   const complete = withBuiltInRuntimes(await onThisMachine(manifests, env.files));
-  const ordered = planOf(withSecrets(complete, secrets), asked);
+  const listing = withSecrets(withListedReferences(complete, manifests), secrets);
+  const ordered = planOf(withReferencedSecrets(listing, secrets), asked);
   const uploads = options.upload && (await (await import("../inputs/uploads.ts")).readUploads(options.upload, env));
   const plan = withParallelism(withInputs(ordered, options.set, uploads), options.parallelism);
   if (options.matrix !== undefined) (await import("../github/check-matrix.ts")).checkMatrix(plan, options.matrix);

@@ -4,6 +4,7 @@ import { suggestion } from "../closest.ts";
 import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";
 import type { Problem } from "./problem.ts";
+import { keyReferences, workflowKeyReferences } from "./value-from.ts";
 
 /** A reference by name from one object to another. */
 interface Reference {
@@ -11,6 +12,8 @@ interface Reference {
   readonly name: unknown;
   /** The path of the referring field. */
   readonly path: string;
+  /** Ends the advice with another way to provide the object. */
+  readonly alternative?: string;
 }
 
 /**
@@ -19,7 +22,7 @@ interface Reference {
  */
 export function missingReferences(manifests: readonly Manifest[]): Problem[] {
   return manifests.flatMap((manifest) =>
-    referencesOf(manifest).flatMap(({ kind, name, path }) => {
+    [...referencesOf(manifest), ...ofWorkflowVariables(manifest)].flatMap(({ kind, name, path, alternative = "" }) => {
       if (typeof name !== "string" || name === "") return [];
       const { namespace } = manifest.object.metadata;
       const names = namesOf(manifests, kind, namespace);
@@ -27,7 +30,8 @@ export function missingReferences(manifests: readonly Manifest[]): Problem[] {
       const there = names.length === 0 ? `no ${kind}s` : `only ${names.join(", ")}`;
       const where = namespace === "default" ? "" : ` in namespace ${namespace}`;
       const message = `${kind} ${name} is not defined in the files${where}`;
-      const advice = suggestion(name, names) ?? `The files define ${there}. Include the file that defines ${name}.`;
+      const advice =
+        suggestion(name, names) ?? `The files define ${there}. Include the file that defines ${name}${alternative}.`;
       return [{ file: manifest.file, ...manifest.at(path), message, advice }];
     }),
   );
@@ -99,16 +103,18 @@ function ofJobs(spec: unknown): Reference[] {
 function ofVariables(spec: unknown): Reference[] {
   const env = member(spec, "env");
   if (!Array.isArray(env)) return [];
-  return env.flatMap((variable: unknown, index) =>
-    (
-      [
-        ["Secret", "secretKeyRef"],
-        ["ConfigMap", "configMapKeyRef"],
-      ] as const
-    ).flatMap(([kind, field]) => {
-      const ref = member(variable, "valueFrom", field);
-      const path = `spec.env[${index}].valueFrom.${field}.name`;
-      return member(ref, "optional") === true ? [] : [{ kind, name: member(ref, "name"), path }];
-    }),
-  );
+  return env
+    .flatMap((variable: unknown, index) => keyReferences("", variable, `spec.env[${index}]`))
+    .filter(({ isOptional }) => !isOptional);
+}
+
+function ofWorkflowVariables(manifest: Manifest): Reference[] {
+  return workflowKeyReferences(manifest)
+    .filter(({ isOptional }) => !isOptional)
+    .map(({ kind, name, path, variable }) => ({
+      kind,
+      name,
+      path,
+      ...(kind === "Secret" && { alternative: `, or pass --secret ${variable} to krt local run` }),
+    }));
 }

@@ -11,12 +11,12 @@ import { createAgent } from "#runtime/agent/agent.ts";
 import { parseFlags } from "#runtime/agent/flags.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
-import { noReferences } from "#runtime/references/port.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import type { Store } from "#stores/port.ts";
 import type { Defect } from "./defects.ts";
 import type { Life } from "./life.ts";
 import { nodeMachine, SimPod } from "./pod.ts";
+import { simulatedReferences } from "./references.ts";
 import { namespace, type World } from "./world.ts";
 
 interface Running extends Process {
@@ -153,7 +153,7 @@ export class SimNode {
         savedWorkspaces: store?.workspaces,
         directorySize: async (path) => ({ bytes: this.bytesOf(path), entries: 0 }),
         git: { fetch: () => Promise.reject(new Error("there is no git in the simulation")) },
-        references: noReferences,
+        references: simulatedReferences,
         // Only Bash functions are simulated, and their workers do not connect to this port.
         workers: new Promise(() => {}),
         serviceEndpoint: Promise.resolve({ protocol: "HTTPS", url: `https://${pod.name}` }),

@@ -3,6 +3,7 @@ import { batches, workflowRuns } from "#api/resources.ts";
 import { isIsolated } from "#controllers/pods.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { calmWorld } from "#test/simulation/calm-world.ts";
+import { simulatedObjects } from "#test/simulation/references.ts";
 import { restoreRules } from "#test/simulation/rules/restores.ts";
 import { storeIn } from "#test/simulation/workloads/pools.ts";
 import { namespace, resourceOf } from "#test/simulation/world.ts";
@@ -16,6 +17,7 @@ export const simulatedOptions: ProgramOptions = {
   name: "flow",
   runtimes: ["bash"],
   approvers: true,
+  valueFrom: true,
   replacesPods: true,
 };
 
@@ -30,6 +32,8 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
     isolatedPods: { max: 64 },
     artifactStore: storeIn("artifacts"),
     saveWorkspaces: true,
+    secrets: [simulatedObjects.name],
+    configMaps: [simulatedObjects.name],
     // Longer than any step.
     drain: { timeout: "1h" },
   };

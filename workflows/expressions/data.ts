@@ -1,4 +1,5 @@
 import { data } from "@actions/expressions";
+import { ExternalValue, externalValueAdvice } from "./external-value.ts";
 import { SecretInExpression, SecretReference } from "./secrets.ts";
 
 /** Converts a JSON value to the expression engine's representation. */
@@ -8,6 +9,8 @@ export function toData(value: unknown): data.ExpressionData {
   if (typeof value === "number") return new data.NumberData(value);
   if (typeof value === "boolean") return new data.BooleanData(value);
   if (value instanceof SecretReference) throw new SecretInExpression();
+  if (value instanceof ExternalValue)
+    throw new Error(`expressions cannot read a variable that has valueFrom. ${externalValueAdvice}`);
   if (Array.isArray(value)) return new data.Array(...value.map(toData));
   const dictionary = new data.Dictionary();
   // The engine's index is a plain object, in which inherited names such as `constructor` would appear to exist.

@@ -1,3 +1,4 @@
+import { invalid } from "#api/validation/rule.ts";
 import { isObject } from "#util/json.ts";
 import { compileTemplate, type Template } from "../expressions/compile.ts";
 import { type FieldError, under } from "../field-error.ts";
@@ -12,6 +13,10 @@ export const builtInStep: StepKind<BuiltInWork> = {
     const templates = new Map<string, Template>();
     const errors: FieldError[] = [];
     const compile = (value: unknown, at: string): void => {
+      if (isObject(value) && isObject(value.valueFrom)) {
+        const advice = "Set the variable in the job's env, and use ${{ env.NAME }} here.";
+        errors.push(invalid(at, "valueFrom cannot be used in this field", advice));
+      }
       if (Array.isArray(value)) for (const [index, item] of value.entries()) compile(item, under(at, index));
       if (isObject(value)) for (const [key, member] of Object.entries(value)) compile(member, under(at, key));
       if (typeof value !== "string" || !value.includes("${{")) return;

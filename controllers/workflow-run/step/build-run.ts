@@ -58,6 +58,7 @@ export function buildRun(context: StepContext): ChildRunResult {
     runtime: runtime.value,
     resources: sized.resources,
     identity: chainOf(job)?.identity,
+    maskedKeys: job.maskedKeys,
     sequence,
     queueTime: sequence === 0 ? queueTimeOf(context) : undefined,
     handoffSeconds: handoffSecondsOf(context),

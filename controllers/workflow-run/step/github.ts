@@ -119,7 +119,7 @@ function builtInInputs(
   const call = builtInCall(work, values, resultSoFar(status));
   return {
     call,
-    env: [...variables, ...call.secretKeys.map((key) => secretVariable(key, false))],
+    env: [...variables, ...call.variables, ...call.secretKeys.map((key) => secretVariable(key, false))],
     ownEnv: [...step.env.keys()],
   };
 }

@@ -19,7 +19,7 @@ export class AttemptLog {
   #log: RunLog | undefined;
   /** Values that the log of a workflow step masks in addition to the step's own Secrets. */
   #sharedSecrets: readonly Buffer[] = [];
-  /** The values of `shared.maskedSecret`, which an earlier Run may have passed on. */
+  /** The values of `shared.maskedSecret` and `shared.maskedKeys`, which an earlier Run may have passed on. */
   #maskedSecretValues: readonly string[] = [];
   /** Built on first use, because most attempts never report an error. */
   #mask: TextMask | undefined;

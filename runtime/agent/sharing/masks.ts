@@ -8,6 +8,11 @@ import type { RunLogOptions } from "#runtime/logs/run-log.ts";
 const maxBytes = 256 * 1024;
 const maxLines = 1024;
 
+interface MaskedSecrets {
+  readonly maskedSecret?: string;
+  readonly maskedKeys?: readonly { readonly name: string; readonly key: string }[];
+}
+
 /**
  * Returns the additional values to mask in the log of a Run with `shared`. These are the secrets that an earlier Run may have
  * written to a file, and the values that the workspace's Runs have registered. Registered values are stored next to the
@@ -17,21 +22,21 @@ const maxLines = 1024;
  */
 export async function sharedMasks(
   { files, references, logger }: AgentDeps,
-  { workspace, maskedSecret }: { readonly workspace: string; readonly maskedSecret?: string },
+  { workspace, ...masked }: { readonly workspace: string } & MaskedSecrets,
   own: readonly string[],
   hasToken: (value: string) => boolean,
 ): Promise<Pick<RunLogOptions, "secrets" | "onMasks"> & { readonly secretValues: readonly string[] }> {
   const path = workspaceLayout(files.root, workspace).masks;
   // Most Runs have neither. A program that corrupts the file could just as well print the values in another form.
   const [secrets, stored] = await Promise.all([
-    maskedSecret === undefined ? undefined : references.read("Secret", maskedSecret).catch(() => undefined),
+    maskedValues(references, masked),
     files.readFile(path, maxBytes).catch(() => undefined),
   ]);
   const named = new Set(new TextDecoder().decode(stored).split("\n", maxLines));
-  let patterns = secretPatterns(withEncodings([...own, ...(secrets?.values() ?? []), ...named]));
+  let patterns = secretPatterns(withEncodings([...own, ...secrets, ...named]));
   return {
     secrets: patterns,
-    secretValues: [...(secrets?.values() ?? [])].map((value) => Buffer.from(value).toString()),
+    secretValues: secrets.map((value) => Buffer.from(value).toString()),
     async onMasks(values) {
       const fresh = values.flatMap((value) => value.split(/\r?\n/)).filter((line) => !named.has(line));
       if (fresh.length === 0) return patterns;
@@ -45,4 +50,19 @@ export async function sharedMasks(
       return patterns;
     },
   };
+}
+
+/** Only the listed keys count, because a Secret often also has values such as a host name, which outputs may contain. */
+async function maskedValues(
+  references: AgentDeps["references"],
+  { maskedSecret, maskedKeys = [] }: MaskedSecrets,
+): Promise<Uint8Array[]> {
+  const read = (name: string) => references.read("Secret", name).catch(() => undefined);
+  const whole = maskedSecret === undefined ? undefined : await read(maskedSecret);
+  const values = [...(whole?.values() ?? [])];
+  for (const [name, keys] of Map.groupBy(maskedKeys, (each) => each.name)) {
+    const data = await read(name);
+    values.push(...keys.flatMap(({ key }) => data?.get(key) ?? []));
+  }
+  return values;
 }

@@ -23,6 +23,8 @@ export interface ProgramOptions {
   readonly groupPrefix?: string;
   /** Lets gates name their approvers, for tests that can act as those users. */
   readonly approvers?: boolean;
+  /** Whether the Runtimes list the Secret and the ConfigMap of the simulation. */
+  readonly valueFrom?: boolean;
   readonly without?: readonly Feature[];
 }
 

@@ -1,5 +1,6 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import { addedCleanupMs, cleanupLimit } from "./cleanup.ts";
+import { renderEnv } from "./env.ts";
 import { type Contexts, hasStatusFunction, holds, render, renderAll, type Status, tryEvaluate } from "./expressions.ts";
 import { runGate } from "./gate.ts";
 import { findDownloads, runScript } from "./script.ts";
@@ -128,7 +129,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
 function* runStep(outer: StepScope, step: StepSpec, kept: Result["steps"]): Task<StepResult> {
   const scope = tryEvaluate(() => ({
     ...outer,
-    env: { ...outer.env, ...renderAll(step.env, outer.contexts) },
+    env: { ...outer.env, ...renderEnv(step.env, outer.contexts) },
     stepEnv: [...outer.stepEnv, ...Object.keys(step.env ?? {})],
     downloads: step.artifacts ? findDownloads(outer.run, step.artifacts, outer.undoes) : outer.downloads,
   }));
@@ -142,7 +143,7 @@ function* runAction(scope: StepScope, step: StepSpec, kept: Result["steps"]): Ta
   const given = tryEvaluate(() => renderAll(step.with, scope.contexts));
   if (given === undefined) return { phase: "Failed" };
   const contexts = { run: scope.contexts.run, inputs: resolveInputs(action, given) };
-  const env = { ...scope.env, ...renderAll(action.env, contexts) };
+  const env = { ...scope.env, ...renderEnv(action.env, contexts) };
   const timeout = run.time.after(timeoutOf(step));
   let wasCancelled = false;
   const hasTimedOut = () => {

@@ -3,6 +3,7 @@
 import type { JobBatch, JobSpec } from "#api/kinds/job.ts";
 import { failsAlways } from "#test/simulation/item-worker.ts";
 import { jsonEqual } from "#util/json.ts";
+import { renderEnv } from "./env.ts";
 import { type Contexts, renderAll, type Strings, tryEvaluate } from "./expressions.ts";
 import { argumentsOf } from "./passed-artifacts.ts";
 import { downloadsOf, findDownloads } from "./script.ts";
@@ -35,7 +36,7 @@ export function hasInputs({ run, job, contexts }: Instance): boolean {
   return (
     tryEvaluate(() => [
       findDownloads(run, downloads),
-      renderAll(job.env, contexts),
+      renderEnv(job.env, contexts),
       argumentsOf(run, job, contexts),
     ]) !== undefined
   );
@@ -51,7 +52,7 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
     if (isCancelled()) return { phase: "Cancelled" };
   }
   if (job.uses !== undefined) return yield* runCall(instance, job.uses, runWorkflow);
-  const env = renderAll({ ...run.workflow.env, ...job.env }, contexts);
+  const env = renderEnv({ ...run.workflow.env, ...job.env }, contexts);
   if (job.batch) return yield* runBatch(instance, job.batch, env);
   const kept = run.continuedJobs.get(instance.key);
   run.continuedJobs.delete(instance.key);

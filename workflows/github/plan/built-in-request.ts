@@ -1,10 +1,12 @@
 /** Builds the step runner's request for a built-in action or a service in a kruntimes workflow. */
 
+import type { EnvVar } from "#api/kinds/run.ts";
 import { isObject } from "#util/json.ts";
 import { builtinInfo } from "../../built-in-actions.ts";
-import { secretOf } from "../../env.ts";
-import type { Template } from "../../expressions/compile.ts";
+import { placeholderOf } from "../../env.ts";
+import type { Expression, Template } from "../../expressions/compile.ts";
 import { type ContextValues, evaluateExpression } from "../../expressions/evaluate.ts";
+import { ExternalValue } from "../../expressions/external-value.ts";
 import type { BuiltInWork } from "../../plan.ts";
 import type { StepRequest, StepTask } from "../../runner-protocol.ts";
 import { downloadsOf, type RunnerCall } from "./request.ts";
@@ -19,20 +21,31 @@ export function builtInCall(
   { task: written, templates }: BuiltInWork,
   values: ContextValues,
   jobStatus: StepRequest["jobStatus"],
-): RunnerCall {
+): RunnerCall & { readonly variables: readonly EnvVar[] } {
   const inputs: Record<string, string> = {};
   const names: string[] = [];
+  const variables: EnvVar[] = [];
+  /** Returns the expression with which the step runner reads the value. */
+  const pass = (expression: Expression, text: string): string => {
+    const placeholder = placeholderOf(expression, values);
+    if (placeholder instanceof ExternalValue) {
+      const name = `KRT_VALUE_${variables.length}`;
+      variables.push({ name, valueFrom: placeholder.required });
+      return `secrets.${name}`;
+    }
+    if (placeholder !== undefined) {
+      names.push(placeholder.key);
+      return `secrets.${placeholder.key}`;
+    }
+    const evaluated = evaluateExpression(expression, values, text);
+    if (!evaluated.ok) throw new Error(evaluated.message);
+    const input = `v${Object.keys(inputs).length}`;
+    inputs[input] = evaluated.value;
+    return `inputs.${input}`;
+  };
   const rewritten = ({ text, expressions }: Template): string =>
     expressions.reduceRight((result, expression) => {
-      const secret = secretOf(expression, values);
-      const input = `v${Object.keys(inputs).length}`;
-      if (secret !== undefined) names.push(secret.key);
-      else {
-        const evaluated = evaluateExpression(expression, values, text);
-        if (!evaluated.ok) throw new Error(evaluated.message);
-        inputs[input] = evaluated.value;
-      }
-      const reference = secret === undefined ? `inputs.${input}` : `secrets.${secret.key}`;
+      const reference = pass(expression, text);
       return `${result.slice(0, expression.start)}\${{ ${reference} }}${result.slice(expression.end)}`;
     }, text);
   const convert = (value: unknown): unknown => {
@@ -55,13 +68,14 @@ export function builtInCall(
     defaults: {},
     jobStatus,
     steps: {},
-    secrets,
+    secrets: { ...secrets, ...Object.fromEntries(variables.map(({ name }) => [name, { variable: name }])) },
     labels: [],
   };
   const step = task.phase === "main" ? task.step : {};
   return {
     request,
     secretKeys,
+    variables,
     ...(builtinInfo(step.uses ?? "")?.downloads && { downloads: downloadsOf(step, { contexts }) }),
   };
 }

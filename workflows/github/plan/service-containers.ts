@@ -50,6 +50,10 @@ export function serviceContainers(request: StepRequest, env: readonly EnvVar[]) 
     const check = health && scriptOf(health, "sh");
     const variables = { ...service.env, ...postgresPasswordCheck(service, check?.source), ...check?.variables };
     const checked = (field: string, text: string) => {
+      if (env.some(({ name, valueFrom }) => valueFrom?.configMapKeyRef && text.includes(mark + name + mark)))
+        throw new Error(
+          `services.${id}.${field}: in an isolated job, a service cannot read a ConfigMap; use a literal value or a Secret`,
+        );
       // toJSON() escapes the mark.
       if (!text.includes(mark) && !env.some(({ name }) => text.includes(`\\u0000${name}\\`))) return text;
       throw new Error(

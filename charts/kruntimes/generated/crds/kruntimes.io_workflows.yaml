@@ -140,7 +140,7 @@ spec:
                         type: string
                         maxLength: 1024
                 env:
-                  description: Environment variables. Each value can be a string, a number or a boolean.
+                  description: "Environment variables. Each value can be a string, a number or a boolean. To read a Secret or ConfigMap that the Runtime lists, use `{valueFrom: ...}` with a `secretKeyRef` or a `configMapKeyRef`, as in a Run."
                   type: object
                   maxProperties: 256
                   additionalProperties:
@@ -283,7 +283,7 @@ spec:
                         description: Condition under which the job or step runs, as an expression or a boolean.
                         x-kubernetes-preserve-unknown-fields: true
                       env:
-                        description: Environment variables. Each value can be a string, a number or a boolean.
+                        description: "Environment variables. Each value can be a string, a number or a boolean. To read a Secret or ConfigMap that the Runtime lists, use `{valueFrom: ...}` with a `secretKeyRef` or a `configMapKeyRef`, as in a Run."
                         type: object
                         maxProperties: 256
                         additionalProperties:
@@ -454,7 +454,7 @@ spec:
                               description: Condition under which the job or step runs, as an expression or a boolean.
                               x-kubernetes-preserve-unknown-fields: true
                             env:
-                              description: Environment variables. Each value can be a string, a number or a boolean.
+                              description: "Environment variables. Each value can be a string, a number or a boolean. To read a Secret or ConfigMap that the Runtime lists, use `{valueFrom: ...}` with a `secretKeyRef` or a `configMapKeyRef`, as in a Run."
                               type: object
                               maxProperties: 256
                               additionalProperties:
