@@ -8,6 +8,8 @@
 const outputBytes = 1024 * 1024;
 /** Chosen for the agent's memory limit. Transferring this many bytes takes at least ten times as long as the collection. */
 const transferBytes = 8 * 1024 * 1024;
+/** Packing and unpacking allocate each byte up to twice, and must stay below the amount that causes a full collection. */
+export const archiveBytes = 2 * 1024 * 1024;
 
 let passed = 0;
 let collect: NodeJS.GCFunction | undefined;
@@ -26,9 +28,12 @@ export function collectAfter(bytes: number, everyBytes = outputBytes): void {
 }
 
 /** Passes the bytes of a transfer through, and collects garbage periodically. */
-export async function* collecting(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* collecting(
+  bytes: AsyncIterable<Uint8Array>,
+  everyBytes = transferBytes,
+): AsyncGenerator<Uint8Array> {
   for await (const chunk of bytes) {
     yield chunk;
-    collectAfter(chunk.length, transferBytes);
+    collectAfter(chunk.length, everyBytes);
   }
 }

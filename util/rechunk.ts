@@ -1,5 +1,12 @@
-/** Copies a stream into chunks of one size, except for the last chunk. The source can reuse its buffers. */
-export async function* rechunk(parts: AsyncIterable<Uint8Array>, chunkBytes: number): AsyncGenerator<Uint8Array> {
+/**
+ * Copies a stream into chunks of one size, except for the last chunk. The source can reuse its buffers.
+ * @param options with `reusesBuffer`, a chunk is valid only until the next chunk is requested
+ */
+export async function* rechunk(
+  parts: AsyncIterable<Uint8Array>,
+  chunkBytes: number,
+  { reusesBuffer = false } = {},
+): AsyncGenerator<Uint8Array> {
   let chunk = Buffer.allocUnsafe(chunkBytes);
   let used = 0;
   for await (const part of parts) {
@@ -10,7 +17,7 @@ export async function* rechunk(parts: AsyncIterable<Uint8Array>, chunkBytes: num
       used += fitting.length;
       if (used < chunkBytes) break;
       yield chunk;
-      chunk = Buffer.allocUnsafe(chunkBytes);
+      if (!reusesBuffer) chunk = Buffer.allocUnsafe(chunkBytes);
       used = 0;
     }
   }

@@ -13,9 +13,11 @@ export class TaskWindow<T> {
     return this.#tasks.push(task) < this.#size ? undefined : this.#tasks.shift();
   }
 
-  /** Returns the results of the remaining tasks. */
-  rest(): Promise<T[]> {
-    return Promise.all(this.#tasks);
+  /** Returns the results of the remaining tasks, and empties the window. */
+  async rest(): Promise<T[]> {
+    const results = await Promise.all(this.#tasks);
+    this.#tasks.splice(0, results.length);
+    return results;
   }
 
   /** Resolves when no task is in progress, even after an error. */
@@ -26,7 +28,7 @@ export class TaskWindow<T> {
 
 /** Maps up to `count` items concurrently, and yields the results in order. */
 export async function* mapAhead<T, R>(
-  items: AsyncIterable<T>,
+  items: AsyncIterable<T> | Iterable<T>,
   count: number,
   map: (item: T) => Promise<R>,
 ): AsyncGenerator<R> {

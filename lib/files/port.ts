@@ -54,6 +54,33 @@ export interface Files {
   syncDirectory(path: string): Promise<void>;
   /** Absent if the volume has no faster alternative to the calls above. */
   readonly skeletons?: Skeletons | undefined;
+  /** Absent if the volume has no faster alternative to `openFile` and `createFile`. */
+  readonly smallFiles?: SmallFiles | undefined;
+}
+
+/**
+ * A fast path for a few small files in one directory, which is checked only once. The methods never follow links. They
+ * stop before the first file with which anything is unexpected, and the caller uses the regular calls for the rest.
+ */
+export interface SmallFiles {
+  /** Reads whole files into `buffer`, for as long as they fit. */
+  read(paths: readonly string[], buffer: Uint8Array): Promise<readonly SmallFile[]>;
+  /** Returns the number of files that it has created. It never replaces a file. */
+  create(files: readonly NewFile[]): Promise<number>;
+}
+
+export interface SmallFile {
+  readonly content: Uint8Array;
+  /** Milliseconds since the epoch. */
+  readonly modifiedAt: number;
+}
+
+export interface NewFile {
+  readonly path: string;
+  readonly mode: number;
+  readonly content: readonly Uint8Array[];
+  /** Milliseconds since the epoch. The default is the current time. */
+  readonly modifiedAt?: number | undefined;
 }
 
 /** An empty file or, if `entries` is set, a directory of skeletons. */

@@ -5,6 +5,7 @@ import { type Anchor, anchor, handlePath, openDirectory, openForReading, openIno
 import { segmentsBelow, splitLeaf } from "#files/below.ts";
 import { readAll } from "#files/bytes.ts";
 import { directSkeletons } from "#files/direct-skeletons.ts";
+import { directSmallFiles } from "#files/direct-small-files.ts";
 import { errnoOf, mapErrors, toFilesError } from "#files/errno.ts";
 import { decodeName } from "#files/names.ts";
 import { appendTo, SystemFile, SystemWriter } from "#files/open-files.ts";
@@ -18,6 +19,7 @@ import {
   type OpenedDirectory,
   type OpenedFile,
   type Skeletons,
+  type SmallFiles,
 } from "#files/port.ts";
 import { removeTree } from "#files/remove-tree.ts";
 import { type Disk, type Handle, pooledDisk } from "./disk.ts";
@@ -38,13 +40,16 @@ export class SystemFiles implements Files {
   readonly root: string;
   readonly realRoot: string;
   readonly skeletons: Skeletons | undefined;
+  readonly smallFiles: SmallFiles | undefined;
   readonly #disk: Disk;
 
   constructor(root: string, realRoot: string, disk: Disk) {
     this.#disk = disk;
     this.root = root;
     this.realRoot = realRoot;
-    this.skeletons = disk.isLocal && process.platform === "linux" ? directSkeletons(root, realRoot) : undefined;
+    const hasFastPaths = disk.isLocal && process.platform === "linux";
+    this.skeletons = hasFastPaths ? directSkeletons(root, realRoot) : undefined;
+    this.smallFiles = hasFastPaths ? directSmallFiles(this) : undefined;
   }
 
   async stat(path: string): Promise<FileInfo | undefined> {

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { openDigest } from "./digest.ts";
 import { ArtifactInvalidError, type PutOptions, type StoredArtifact } from "./port.ts";
 import { abortable } from "./streams.ts";
 
@@ -10,21 +10,29 @@ export interface Measured {
 }
 
 /** @param path the path being stored. The error for too many bytes names its last segment. */
-export function measure(path: string, source: AsyncIterable<Uint8Array>, { maxBytes, signal }: PutOptions): Measured {
-  const hash = createHash("sha256");
+export function measure(
+  path: string,
+  source: AsyncIterable<Uint8Array>,
+  { maxBytes, expectedBytes, signal }: PutOptions,
+): Measured {
   let digest = "";
   let sizeBytes = 0;
   async function* bytes() {
-    for await (const chunk of abortable(source, signal)) {
-      sizeBytes += chunk.length;
-      if (sizeBytes > maxBytes) {
-        const name = path.slice(path.lastIndexOf("/") + 1);
-        throw new ArtifactInvalidError(`artifact "${name}" exceeds the limit of ${maxBytes} bytes`);
+    const hash = await openDigest(expectedBytes);
+    try {
+      for await (const chunk of abortable(source, signal)) {
+        sizeBytes += chunk.length;
+        if (sizeBytes > maxBytes) {
+          const name = path.slice(path.lastIndexOf("/") + 1);
+          throw new ArtifactInvalidError(`artifact "${name}" exceeds the limit of ${maxBytes} bytes`);
+        }
+        await hash.update(chunk);
+        yield chunk;
       }
-      hash.update(chunk);
-      yield chunk;
+      digest = await hash.finish();
+    } finally {
+      hash.close();
     }
-    digest = `sha256:${hash.digest("hex")}`;
   }
   return { bytes: bytes(), result: () => ({ sizeBytes, digest }) };
 }

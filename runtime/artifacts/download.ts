@@ -1,5 +1,5 @@
-import { createHash } from "node:crypto";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import { type Digest, openDigest } from "#stores/digest.ts";
 import { ArtifactInvalidError, type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
 import { abortable } from "#stores/streams.ts";
 
@@ -16,14 +16,16 @@ export async function download(
   consume: (bytes: AsyncIterable<Uint8Array>) => Promise<void>,
 ): Promise<void> {
   const artifact = await store.open(ref);
+  const hash = await openDigest(ref.sizeBytes);
   try {
     if (artifact.sizeBytes !== ref.sizeBytes) {
       throw new ArtifactInvalidError(
         `the stored artifact has ${artifact.sizeBytes} bytes, but should have ${ref.sizeBytes}; it was replaced or damaged`,
       );
     }
-    await consumeAll(verified(abortable(artifact.read(), signal), ref), consume);
+    await consumeAll(verified(abortable(artifact.read(), signal), ref, hash), consume);
   } finally {
+    hash.close();
     await artifact.close();
   }
 }
@@ -57,19 +59,18 @@ async function consumeAll(
   }
 }
 
-async function* verified(bytes: AsyncIterable<Uint8Array>, ref: Expected): AsyncGenerator<Uint8Array> {
-  const hash = createHash("sha256");
+async function* verified(bytes: AsyncIterable<Uint8Array>, ref: Expected, hash: Digest): AsyncGenerator<Uint8Array> {
   let sizeBytes = 0;
   for await (const chunk of bytes) {
     sizeBytes += chunk.length;
     if (sizeBytes > ref.sizeBytes) break;
-    hash.update(chunk);
+    await hash.update(chunk);
     yield chunk;
   }
   if (sizeBytes < ref.sizeBytes) {
     throw new StoreUnavailableError(`the artifact store sent ${sizeBytes} of ${ref.sizeBytes} bytes`);
   }
-  const digest = `sha256:${hash.digest("hex")}`;
+  const digest = await hash.finish();
   if (sizeBytes > ref.sizeBytes || digest !== ref.digest) {
     throw new ArtifactInvalidError(
       `the downloaded data has digest ${digest}, but the expected digest is ${ref.digest}; do not use this artifact`,

@@ -1,12 +1,20 @@
+import { dirname } from "node:path/posix";
 import type { Files } from "#files/port.ts";
 import { blockBytes, tarHeader } from "#files/tar-header.ts";
 import { gzip } from "#runtime/artifacts/gzip.ts";
 import { smallFiles, type TreeEntry } from "#runtime/artifacts/walk.ts";
 import { blameArtifact } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import { archiveBytes, collecting } from "#util/garbage-collection.ts";
 import { mapAhead } from "#util/task-window.ts";
 
 const padding = Buffer.alloc(blockBytes);
+const paddingAfter = (size: number): Uint8Array => padding.subarray(0, (blockBytes - (size % blockBytes)) % blockBytes);
+
+const fileHeader = ({ path, info }: TreeEntry, size: number, modifiedAt: number): Uint8Array =>
+  tarHeader({ path, type: "File", mode: (info.mode & 0o111) === 0 ? 0o644 : 0o755, size, modifiedAt });
+
+const isSmallFile = ({ type, info }: TreeEntry): boolean => type === "File" && info.sizeBytes <= smallFiles.maxBytes;
 
 /**
  * Packs a directory as tar.gz. The same tree always gives the same bytes, because entries are in walk order and have no owners
@@ -19,19 +27,62 @@ export function packDirectory(
   entries: AsyncIterable<TreeEntry>,
   what: string,
 ): AsyncIterable<Uint8Array> {
-  return gzip(tarStream(files, directory, entries, what));
+  return collecting(gzip(tarStream(files, directory, entries, what)), archiveBytes);
 }
 
+/** Returns an upper bound for the bytes that an entry adds to an archive, with its headers and the overhead of gzip. */
+export const maxPackedBytes = ({ path, type, info }: TreeEntry): number =>
+  5 * blockBytes + Buffer.byteLength(path) + (type === "File" ? Math.ceil(info.sizeBytes * 1.001) : 0);
+
+/** A chunk is valid only until the next chunk is requested. */
 async function* tarStream(
   files: Files,
   directory: string,
   entries: AsyncIterable<TreeEntry>,
   what: string,
 ): AsyncGenerator<Uint8Array> {
-  async function partsOf({ path, type, info }: TreeEntry): Promise<Uint8Array[] | AsyncIterable<Uint8Array>> {
+  if (files.smallFiles === undefined) {
+    yield* readEach(files, directory, entries, what);
+  } else {
+    const buffer = Buffer.allocUnsafe(smallFiles.groupSize * smallFiles.maxBytes);
+    for await (const group of groupsOf(entries)) {
+      const paths = group.filter(isSmallFile).map(({ path }) => `${directory}/${path}`);
+      const found = await files.smallFiles.read(paths, buffer);
+      for (const [index, entry] of group.entries()) {
+        const file = found[index];
+        if (file === undefined) break;
+        yield fileHeader(entry, file.content.length, file.modifiedAt);
+        yield file.content;
+        yield paddingAfter(file.content.length);
+      }
+      yield* readEach(files, directory, group.slice(found.length), what);
+    }
+  }
+  yield Buffer.alloc(2 * blockBytes);
+}
+
+/** Groups consecutive entries of one directory. All entries of a group except the last are small files. */
+async function* groupsOf(entries: AsyncIterable<TreeEntry>): AsyncGenerator<readonly TreeEntry[]> {
+  const group: TreeEntry[] = [];
+  for await (const entry of entries) {
+    if (group[0] !== undefined && dirname(group[0].path) !== dirname(entry.path)) yield group.splice(0);
+    group.push(entry);
+    if (!isSmallFile(entry) || group.length === smallFiles.groupSize) yield group.splice(0);
+  }
+  yield group;
+}
+
+async function* readEach(
+  files: Files,
+  directory: string,
+  entries: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
+  what: string,
+): AsyncGenerator<Uint8Array> {
+  async function partsOf(entry: TreeEntry): Promise<Uint8Array[] | AsyncIterable<Uint8Array>> {
+    const { path, type } = entry;
     if (type === "Directory") return [tarHeader({ path: `${path}/`, type, mode: 0o755, size: 0, modifiedAt: 0 })];
-    const read = () => fileEntry(files, `${directory}/${path}`, path, (info.mode & 0o111) !== 0, `${what}: "${path}"`);
-    if (info.sizeBytes > smallFiles.maxBytes) return read();
+    const read = () => fileEntry(files, `${directory}/${path}`, entry, `${what}: "${path}"`);
+    if (!isSmallFile(entry)) return read();
     const parts: Uint8Array[] = [];
     let bytes = 0;
     for await (const part of read()) {
@@ -43,20 +94,13 @@ async function* tarStream(
     return parts;
   }
   for await (const parts of mapAhead(entries, smallFiles.concurrency, partsOf)) yield* parts;
-  yield Buffer.alloc(2 * blockBytes);
 }
 
-async function* fileEntry(
-  files: Files,
-  source: string,
-  path: string,
-  executable: boolean,
-  what: string,
-): AsyncGenerator<Uint8Array> {
+async function* fileEntry(files: Files, source: string, entry: TreeEntry, what: string): AsyncGenerator<Uint8Array> {
   const file = await blameArtifact(what, () => files.openFile(source));
   try {
     const { sizeBytes: size, modifiedAt } = file.info;
-    yield tarHeader({ path, type: "File", mode: executable ? 0o755 : 0o644, size, modifiedAt });
+    yield fileHeader(entry, size, modifiedAt);
     let sent = 0;
     const content = file.read(0, size)[Symbol.asyncIterator]();
     for (;;) {
@@ -67,7 +111,7 @@ async function* fileEntry(
     }
     // The header specified the size, so a shorter body would shift everything after it.
     if (sent !== size) throw new ArtifactInvalidError(`${what} became shorter while it was being stored`);
-    yield padding.subarray(0, (blockBytes - (size % blockBytes)) % blockBytes);
+    yield paddingAfter(size);
   } finally {
     await file.close();
   }

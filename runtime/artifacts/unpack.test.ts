@@ -409,7 +409,7 @@ test("a file that shrinks while it is packed is an error, not a broken archive",
               close: opened.close.bind(opened),
             };
           }
-        : (Reflect.get(target, name).bind?.(target) ?? Reflect.get(target, name)),
+        : (Reflect.get(target, name)?.bind?.(target) ?? Reflect.get(target, name)),
   });
   await expect(readAll(packDirectory(shrinking, source, tree, "artifact"))).rejects.toThrow(/became shorter/);
 });

@@ -5,9 +5,9 @@ import { allocatedBytes, type ClaimSpace } from "#files/space.ts";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { readTarGz, type TarEntry, type Visit } from "#runtime/artifacts/read-tar.ts";
 import { smallFiles } from "#runtime/artifacts/walk.ts";
+import { WriteQueue, writeFile } from "#runtime/artifacts/write-queue.ts";
 import { blameArtifact } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
-import { TaskWindow } from "#util/task-window.ts";
 
 /** Files are readable by the Run's user and group only; executables may be executed by both. */
 export const stagedFileMode = 0o640;
@@ -31,7 +31,7 @@ export async function unpackTarGz(
   }: { readonly allowsDotPrefix?: boolean; readonly claim?: ClaimSpace | undefined } = {},
 ): Promise<void> {
   const guard = new Guard(limits);
-  const writes = new TaskWindow<void>(smallFiles.concurrency);
+  const writes = new WriteQueue(files);
   let lastParent = directory;
   const visit: Visit = async (found, content) => {
     if (allowsDotPrefix && found.type === "Directory" && found.path === ".") return guard.admitRoot();
@@ -42,46 +42,28 @@ export async function unpackTarGz(
     const parent = entry.type === "Directory" ? path : path.slice(0, path.lastIndexOf("/"));
     if (parent !== lastParent) {
       // An earlier file may have the name of this directory.
-      await writes.rest();
+      await writes.flush();
       await blameArtifact(entry.path, () => files.makeDirectory(parent, directoryMode));
       lastParent = parent;
     }
     if (entry.type === "Directory") return;
-    if (entry.sizeBytes > smallFiles.maxBytes) await writeFile(files, path, entry, content);
-    else await writes.add(writeFile(files, path, entry, await Array.fromAsync(content)));
+    const mode = (entry.mode & 0o111) === 0 ? stagedFileMode : executableMode;
+    const file = { name: entry.path, path, mode, modifiedAt: entry.modifiedAt, content };
+    if (entry.sizeBytes > smallFiles.maxBytes) await writeFile(files, file);
+    else await writes.add({ ...file, content: await Array.fromAsync(content) });
   };
   try {
     await readTarGz(bytes, visit);
-    await writes.rest();
+    await writes.flush();
   } finally {
     await writes.settled();
   }
 }
 
-async function writeFile(
-  files: Files,
-  path: string,
-  entry: TarEntry,
-  content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-): Promise<void> {
-  const mode = (entry.mode & 0o111) === 0 ? stagedFileMode : executableMode;
-  const writer = await blameArtifact(entry.path, () => files.createFile(path, mode));
-  try {
-    for await (const chunk of content) await blameArtifact(entry.path, () => writer.write(chunk));
-    const { modifiedAt } = entry;
-    if (modifiedAt !== undefined) await blameArtifact(entry.path, () => writer.setModifiedAt(modifiedAt));
-  } finally {
-    await blameArtifact(entry.path, () => writer.close());
-  }
-}
-
-/** The length of a path's hash. Among 100,000 paths, the probability of a collision is below 2^-90. */
-const keptBytes = 16;
-
 /** Validates each entry's header before anything is written for it. */
 export class Guard {
   readonly #limits: TreeLimits;
-  /** Short hashes of the paths, because paths in an archive can be long. */
+  /** Hashes of the paths, because paths in an archive can be long. */
   readonly #seen = new Set<string>();
   #bytes = 0;
 
@@ -104,7 +86,7 @@ export class Guard {
     const violation = checkRelativePath(path);
     if (violation !== undefined)
       throw new ArtifactInvalidError(`the archive has an unsafe entry: ${violation.message}`);
-    const known = hash("sha256", path, "buffer").toString("latin1", 0, keptBytes);
+    const known = hash("sha256", path, "binary");
     if (this.#seen.has(known)) throw new ArtifactInvalidError(`the archive contains "${path}" twice`);
     this.#seen.add(known);
     if (this.#seen.size > this.#limits.entries) {

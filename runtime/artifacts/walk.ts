@@ -11,8 +11,13 @@ export interface TreeEntry {
   readonly info: FileInfo;
 }
 
-/** Several small files are read or written at a time, because on a network volume, each call waits for a server. */
-export const smallFiles = { maxBytes: 128 * 1024, concurrency: 8 } as const;
+export const smallFiles = {
+  maxBytes: 128 * 1024,
+  /** Several files are read or written at a time, because on a network volume, each call waits for a server. */
+  concurrency: 8,
+  /** On a node's disk, this many files share one check of their directory. They are held in memory together. */
+  groupSize: 16,
+} as const;
 
 /** A limit on the files and directories of several trees combined. */
 export class EntryBudget {

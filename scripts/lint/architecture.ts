@@ -210,6 +210,8 @@ export const adapters: readonly string[] = [
   "lib/files/disk.ts",
   "lib/files/direct-disk.ts",
   "lib/files/direct-skeletons.ts",
+  "lib/files/direct-small-files.ts",
+  "lib/stores/digest.ts",
   "cli/system/",
   "cli/mcp/http.ts",
 ];
