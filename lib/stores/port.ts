@@ -90,9 +90,11 @@ export interface PutOptions {
   readonly maxBytes: number;
   /** The size, if it is known. A store uses it to check its free space, or to choose the size of the parts. */
   readonly expectedBytes?: number | undefined;
+  /** Set if `expectedBytes` is only an upper bound. Yields the same bytes, so that a store with less space can count them. */
+  readonly preview?: (() => AsyncIterable<Uint8Array>) | undefined;
   /** Aborting ends the upload with the signal's reason and leaves nothing behind. */
   readonly signal?: AbortSignal;
-  /** Called periodically while the store finishes an upload whose bytes it has already read. */
+  /** Called periodically while the store works on an upload without reading its bytes. */
   readonly onProgress?: (() => void) | undefined;
 }
 

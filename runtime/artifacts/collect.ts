@@ -4,7 +4,7 @@ import { checkArtifactName } from "#api/paths.ts";
 import { type Entry, type Files, isFilesError } from "#files/port.ts";
 import { contentTypeOf } from "#runtime/artifacts/content-type.ts";
 import { type ArtifactLimits, showBytes } from "#runtime/artifacts/limits.ts";
-import { packDirectory } from "#runtime/artifacts/pack.ts";
+import { maxPackedBytes, packDirectory } from "#runtime/artifacts/pack.ts";
 import { type Retention, retentionOf } from "#runtime/artifacts/retention.ts";
 import { movedMarker } from "#runtime/artifacts/unstored.ts";
 import { EntryBudget, plainKind, walkTree } from "#runtime/artifacts/walk.ts";
@@ -38,6 +38,8 @@ const maxListedEntries = 10_000;
 
 interface Found extends Entry {
   readonly type: "File" | "Directory";
+  /** For a directory, an upper bound for the size of its archive. */
+  readonly sizeBytes: number;
 }
 
 /**
@@ -110,11 +112,13 @@ async function examine(files: Files, request: CollectRequest, entry: Entry, budg
       "an artifact name contains the value of a Secret, and artifact names are visible to anyone who can read the Run; rename the artifact",
     );
   }
-  if (type === "Directory") {
-    const tree = walkTree(files, `${request.directory}/${entry.name}`, request.limits.tree, what, budget);
-    for await (const _ of tree) request.signal?.throwIfAborted();
+  if (type === "File") return { ...entry, type };
+  let sizeBytes = 0;
+  for await (const found of walkTree(files, `${request.directory}/${entry.name}`, request.limits.tree, what, budget)) {
+    request.signal?.throwIfAborted();
+    sizeBytes += maxPackedBytes(found);
   }
-  return { ...entry, type };
+  return { ...entry, type, sizeBytes };
 }
 
 async function storeOne(
@@ -127,17 +131,20 @@ async function storeOne(
   const path = `${directory}/${name}`;
   const what = `artifact "${name}"`;
   const retentionSeconds = retention && (await retentionOf(files, directory, name, retention));
-  const bytes =
+  const read = () =>
     type === "File"
       ? readFile(files, path, what)
       : packDirectory(files, path, walkTree(files, path, limits.tree, what), what);
   const maxBytes = Math.min(limits.artifactBytes, left);
   const exceeded = () => (left < limits.artifactBytes ? allTooLarge(limits) : tooLarge(name, limits));
-  // The size of a packed directory is known only afterwards.
-  const expectedBytes = type === "File" ? sizeBytes : undefined;
-  if (expectedBytes !== undefined && expectedBytes > maxBytes) throw exceeded();
-  const options = { maxBytes, expectedBytes, ...(signal && { signal }) };
-  const stored = await store.put({ runUid, name }, count(bytes, maxBytes, exceeded), options);
+  if (type === "File" && sizeBytes > maxBytes) throw exceeded();
+  const bytes = () => count(read(), maxBytes, exceeded);
+  const stored = await store.put({ runUid, name }, bytes(), {
+    maxBytes,
+    expectedBytes: Math.min(sizeBytes, maxBytes),
+    ...(type === "Directory" && { preview: bytes }),
+    ...(signal && { signal }),
+  });
   return {
     name,
     driver: store.driver,

@@ -6,6 +6,7 @@ import { readAll } from "#files/bytes.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
+import { minCheckedBytes } from "#stores/free-space.ts";
 import { only } from "#stores/streams.ts";
 import { collectArtifacts } from "./collect.ts";
 import { type ArtifactLimits, artifactLimitsFor, defaultArtifactLimits } from "./limits.ts";
@@ -17,7 +18,7 @@ import { walkTree } from "./walk.ts";
 const gibibyte = 2 ** 30;
 const sizes = [6 * gibibyte + 1, 8 * gibibyte, 100 * gibibyte];
 
-async function setup(sizeBytes: number) {
+async function setup(sizeBytes: number, freeBytes = sizeBytes - 1) {
   const root = await mkdtemp(`${tmpdir()}/krt-large-`);
   onTestFinished(() => rm(root, { recursive: true }));
   const directory = `${root}/out`;
@@ -26,7 +27,7 @@ async function setup(sizeBytes: number) {
   await truncate(`${directory}/model`, sizeBytes);
   const files = await openSystemFiles(root);
   const owner = { clusterUid: "c", namespace: "n" };
-  const store = createFilesystemStore({ files, owner, random: seededRandom(1), freeBytes: async () => sizeBytes - 1 });
+  const store = createFilesystemStore({ files, owner, random: seededRandom(1), freeBytes: async () => freeBytes });
   const collect = (limits: ArtifactLimits) =>
     collectArtifacts(files, store, { directory, runUid: "u", runtime: "bash", limits, now: () => 0 });
   return { root, directory, files, store, collect };
@@ -37,6 +38,25 @@ test.each(sizes)("a file of %d bytes needs a higher limit, and free space in the
   await expect(collect(defaultArtifactLimits)).rejects.toThrow("4 GiB; raise spec.artifactStore.maxArtifactBytes");
   await expect(collect(artifactLimitsFor(sizeBytes))).rejects.toThrow(`needs ${sizeBytes} bytes, but only`);
   expect(await files.stat(`${root}/runs`)).toBeUndefined();
+});
+
+async function setupDirectory(freeBytes: number) {
+  const fixture = await setup(minCheckedBytes, freeBytes);
+  const { files, directory } = fixture;
+  await files.makeDirectory(`${directory}/tree`);
+  await files.rename(`${directory}/model`, `${directory}/tree/model`);
+  return fixture;
+}
+
+test("a directory that does not fit into the store is rejected before anything is written", async () => {
+  const { files, root, collect } = await setupDirectory(1000);
+  await expect(collect(defaultArtifactLimits)).rejects.toMatchObject({ isFull: true });
+  expect(await files.stat(`${root}/runs`)).toBeUndefined();
+});
+
+test("a directory that fits only when it is compressed is stored", { timeout: 60_000 }, async () => {
+  const { collect } = await setupDirectory(minCheckedBytes / 10);
+  expect(await collect(defaultArtifactLimits)).toMatchObject([{ name: "tree" }]);
 });
 
 test.each(sizes)("the archive of a directory records and admits a file of %d bytes", async (sizeBytes) => {

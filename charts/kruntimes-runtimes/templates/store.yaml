@@ -68,7 +68,7 @@ spec:
           {{- include "runtimes.image" (dict "root" . "image" $store.image) | nindent 10 }}
           # A directory is a bucket. Metadata is kept in files, because extended attributes are too small for large objects on
           # ext4, and many backup tools omit them. versitygw leaves the metadata of uploaded parts behind, so a loop deletes it.
-          # The second loop logs the usage of the volume for krt doctor.
+          # The second loop logs the usage of the volume for krt doctor. The third loop publishes the free space for agents.
           command:
             - sh
             - -ec
@@ -82,6 +82,10 @@ spec:
                 stat -f -c 'volume: %a of %b blocks and %d of %c inodes are free' /data || true
                 sleep 60
               done &
+              while :; do
+                stat -f -c "$(date +%s): %a of %b blocks of %S bytes" /data > /data/buckets/artifacts/kruntimes-free-space || true
+                sleep 3
+              done 2>/dev/null &
               exec versitygw --port :7070 --health /health --quiet posix --sidecar /data/metadata /data/buckets
           env:
             # Otherwise, every request needs a DNS lookup and a new connection.

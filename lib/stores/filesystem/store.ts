@@ -1,7 +1,8 @@
 import { dirname } from "node:path";
-import { type Files, FilesError, isFilesError } from "#files/port.ts";
+import { type Files, isFilesError } from "#files/port.ts";
 import type { Random } from "#kube/ports.ts";
 import { blameStore, missingError, otherStoreError } from "#stores/errors.ts";
+import { checkSpace } from "#stores/free-space.ts";
 import {
   artifactPath,
   cachesPath,
@@ -41,9 +42,6 @@ export interface FilesystemStoreOptions {
   /** Returns the free space of the volume, or undefined if the volume does not report it. */
   readonly freeBytes?: () => Promise<number | undefined>;
 }
-
-/** A smaller upload fails quickly anyway, so it does not pay for a check of the free space. */
-const minCheckedBytes = 64 * 1024 * 1024;
 
 /** More files than any Run stores. */
 const maxEntries = 1_000_000;
@@ -127,20 +125,12 @@ class FilesystemStore implements Store {
   ): Promise<StoredArtifact> {
     const run = this.#path(runPath(runUid));
     options.signal?.throwIfAborted();
-    await blameStore(() => this.#checkSpace(path, options));
+    await checkSpace(path, options, async () => this.#options.freeBytes?.());
     await blameStore(() => this.#own(runUid));
     const { bytes, result } = measure(path, source, options);
     await this.#replace(run, this.#path(path), bytes, 0o640);
     await this.#syncDirectories(dirname(this.#path(path)), run);
     return { location: this.#locationOf(path), ...result() };
-  }
-
-  /** An upload that cannot fit would fill the volume, and make the uploads of other Runs fail too. */
-  async #checkSpace(path: string, { expectedBytes = 0 }: PutOptions): Promise<void> {
-    const freeBytes = expectedBytes < minCheckedBytes ? undefined : await this.#options.freeBytes?.();
-    if (freeBytes === undefined || expectedBytes <= freeBytes) return;
-    const message = `${path} needs ${expectedBytes} bytes, but only ${freeBytes} are free; enlarge the volume, or delete old artifacts`;
-    throw new FilesError("NoSpace", path, message);
   }
 
   /** Writes and syncs a temporary file, and renames it. After a crash, the file is either complete or absent. */

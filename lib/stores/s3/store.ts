@@ -1,6 +1,7 @@
 import { Readable } from "node:stream";
 import { readAll } from "#files/bytes.ts";
 import { missingError, otherStoreError } from "#stores/errors.ts";
+import { checkSpace } from "#stores/free-space.ts";
 import {
   artifactPath,
   cachesPath,
@@ -22,9 +23,11 @@ import {
   type Store,
   type StoredArtifact,
   type StoreOwner,
+  StoreRefusedError,
 } from "#stores/port.ts";
 import { Bucket, type BucketObject } from "./bucket.ts";
 import type { ClientOptions } from "./client.ts";
+import { reportedSpace } from "./space-report.ts";
 
 /** In an encrypted bucket, every marker can have a different ETag. */
 const maxKnownMarkers = 1000;
@@ -62,6 +65,8 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     limits: PutOptions,
   ): Promise<StoredArtifact> {
     limits.signal?.throwIfAborted();
+    const usableBytes = (expectedBytes: number) => reportedSpace(bucket, options.clock, expectedBytes, limits.signal);
+    await checkSpace(path, limits, usableBytes, StoreRefusedError);
     // Not all servers support conditional puts. None is needed, because nobody else knows the UID of a Run that has stored
     // nothing.
     if (!(await has(runUid))) {
