@@ -30,24 +30,33 @@ test("an artifact without a retention never expires", () => {
 
 test("a Retry renews the artifacts that had not expired, and no others", () => {
   const refs = [stored(0, 1), stored(0, 7)];
-  const expiredArtifacts = recordExpiry(refs, endedOn(1), day(3)) ?? [];
+  const expiredArtifacts = recordExpiry(endedOn(1), day(3)) ?? [];
   const states = (lifetime: ArtifactLifetime, now: number) =>
     [...refs, stored(3, 1)].map((ref) => artifactState(ref, { ...lifetime, expiredArtifacts }, now));
   expect(states({}, day(50))).toEqual(["Expired", "Available", "Available"]);
   expect(states(endedOn(50), day(50))).toEqual(["Expired", "Available", "Available"]);
   expect(states(endedOn(50), day(52))).toEqual(["Expired", "Available", "Expired"]);
-  expect(recordExpiry(refs, endedOn(1), day(1.5))).toBeUndefined();
+  expect(recordExpiry(endedOn(1), day(1))).toBeUndefined();
 });
 
 test("a second Retry keeps what the first has recorded", () => {
   const refs = [stored(0, 7), stored(9, 7), stored(9, 1)];
-  const first = recordExpiry(refs.slice(0, 1), endedOn(1), day(9)) ?? [];
-  const expiredArtifacts = recordExpiry(refs, { ...endedOn(10), expiredArtifacts: first }, day(12)) ?? [];
+  const first = recordExpiry(endedOn(1), day(9)) ?? [];
+  const expiredArtifacts = recordExpiry({ ...endedOn(10), expiredArtifacts: first }, day(12)) ?? [];
   expect(refs.map((ref) => artifactState(ref, { expiredArtifacts }, day(12)))).toEqual([
     "Expired",
     "Available",
     "Expired",
   ]);
+});
+
+test("many quick Retries do not displace the record of a long pause", () => {
+  let expiredArtifacts = recordExpiry(endedOn(1), day(9)) ?? [];
+  for (let retry = 10; retry < 40; retry++) {
+    expiredArtifacts = recordExpiry({ ...endedOn(retry), expiredArtifacts }, day(retry + 1 / retry)) ?? [];
+  }
+  expect(expiredArtifacts).toHaveLength(16);
+  expect(artifactState(stored(0, 7), { expiredArtifacts }, day(40))).toBe("Expired");
 });
 
 test("a deletion covers the attempts before it, even if an agent's clock was ahead, but not the results of a Batch", () => {

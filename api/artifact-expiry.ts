@@ -80,19 +80,18 @@ function isAtOrBefore(time: string | undefined, limit: string | undefined): bool
 /**
  * Returns `status.expiredArtifacts` for a run that is reopened now. The next end of the run starts the lifetimes again, but not
  * for the artifacts that the sweep may already have removed.
+ *
+ * The record covers every retention that has elapsed, because the run does not list the artifacts of its failed steps.
  */
-export function recordExpiry(
-  refs: readonly ArtifactRef[],
-  lifetime: ArtifactLifetime,
-  now: number,
-): ExpiryRecord[] | undefined {
-  const expired = refs.filter((ref) => now >= (expiryTime(ref, lifetime) ?? Number.POSITIVE_INFINITY));
-  if (expired.length === 0) return undefined;
-  const retentionSeconds = expired.reduce((longest, ref) => Math.max(longest, ref.retentionSeconds ?? 0), 0);
+export function recordExpiry(lifetime: ArtifactLifetime, now: number): ExpiryRecord[] | undefined {
+  const end = parseTime(lifetime.completionTime) ?? now;
+  const retentionSeconds = Math.floor((now - end) / 1000);
+  if (retentionSeconds < 1) return undefined;
   const longer = (lifetime.expiredArtifacts ?? []).filter((record) => record.retentionSeconds > retentionSeconds);
   // The middle of the pause separates the two attempts even if the clock of an agent differs from the controller's.
-  const storedBefore = timestamp(((parseTime(lifetime.completionTime) ?? now) + now) / 2);
-  return [...longer, { storedBefore, retentionSeconds }].slice(-maxExpiryRecords);
+  const storedBefore = timestamp((end + now) / 2);
+  // The first records have the longest pauses, so they are the most likely to cover an artifact.
+  return [...longer.slice(0, maxExpiryRecords - 1), { storedBefore, retentionSeconds }];
 }
 
 /** Returns the artifacts that the jobs of a run have stored. */

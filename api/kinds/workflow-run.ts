@@ -599,7 +599,8 @@ export const WorkflowRunStatus = Type.Object(
           }),
         }),
         {
-          description: "Artifacts that had expired when a Retry or a Skip reopened the run. They stay expired.",
+          description:
+            "Retentions that had elapsed when a Retry or a Skip reopened the run. Any artifacts that they cover stay expired.",
           maxItems: maxExpiryRecords,
         },
       ),

@@ -81,7 +81,7 @@ test.concurrent(
     expect(await krt(command)).toMatchObject({ code: 0 });
     expect((await ended("expiring", 2)).status).toMatchObject({
       phase: "Succeeded",
-      expiredArtifacts: [{ retentionSeconds: 2 }],
+      expiredArtifacts: [{ retentionSeconds: expect.toSatisfy((seconds) => seconds >= 2) }],
     });
   },
 );
@@ -180,3 +180,15 @@ test.concurrent(
     expect(await krt("workflow retry partial --dry-run")).toMatchObject({ code: 0 });
   },
 );
+
+test.concurrent("a Retry does not renew the expired file of a failed step", async ({ expect }) => {
+  const jobs = {
+    report: job([{ run: `${writing("lone-report").run}; exit 1`, "continue-on-error": true }]),
+    deploy: job([{ run: "test ${{ run.attempt }} = 2" }, { name: "gate", suspend: {} }]),
+  };
+  await cluster.create(workflowRuns, workflowRun("lone", jobs));
+  await ended("lone");
+  await expect.poll(() => stored("lone-*"), polling).toEqual([]);
+  expect(await krt("workflow retry lone")).toMatchObject({ code: 0 });
+  expect((await krt("artifact list lone")).out).toMatch(/lone-report .* expired$/m);
+});

@@ -1,4 +1,4 @@
-import { jobArtifacts, lifetimeOf, recordExpiry } from "#api/artifact-expiry.ts";
+import { lifetimeOf, recordExpiry } from "#api/artifact-expiry.ts";
 import { type Settled, step } from "#machines/lib/settle.ts";
 import { type WorkflowRunEvent, type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { planIn, type RunContext } from "../run/context.ts";
@@ -46,8 +46,8 @@ export function reopenRun(
 }
 
 /** Records which artifacts have expired, in the top-level run that a Retry or a Skip reopens. */
-export function expiryFields({ run, calledRuns = [], now }: ActionRequest) {
-  const expiredArtifacts = recordExpiry([run, ...calledRuns].flatMap(jobArtifacts), lifetimeOf(run), now);
+export function expiryFields({ run, now }: ActionRequest) {
+  const expiredArtifacts = recordExpiry(lifetimeOf(run), now);
   return expiredArtifacts && { expiredArtifacts };
 }
 

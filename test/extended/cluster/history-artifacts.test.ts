@@ -95,7 +95,7 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 240_000
     expect(await krt("workflow retry release --job build")).toMatchObject({ code: 0 });
     expect((await ended("release", 2)).status).toMatchObject({
       phase: "Succeeded",
-      expiredArtifacts: [{ retentionSeconds: 5 }],
+      expiredArtifacts: [{ retentionSeconds: expect.toSatisfy((seconds) => seconds >= 5) }],
     });
   });
 

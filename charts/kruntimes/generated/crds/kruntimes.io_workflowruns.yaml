@@ -1102,7 +1102,7 @@ spec:
                       type: string
                       maxLength: 64
                 expiredArtifacts:
-                  description: Artifacts that had expired when a Retry or a Skip reopened the run. They stay expired.
+                  description: Retentions that had elapsed when a Retry or a Skip reopened the run. Any artifacts that they cover stay expired.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: atomic
