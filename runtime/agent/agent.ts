@@ -111,6 +111,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   const disk = new DiskSpace(deps);
   const diskReporter = new DiskReporter(deps, view);
   const reclaim = store && createReclaimer(clock, () => sweepFullStore(sweeperDeps(store), life.signal), life.signal);
+  keeper?.setReclaim(reclaim);
   const context: RunnerContext = {
     deps,
     pools: { clone: new Semaphore(clones), transfer: new Semaphore(transfers), disk, reclaim },

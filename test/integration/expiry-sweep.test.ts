@@ -1,9 +1,11 @@
+import { randomBytes } from "node:crypto";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { referenceReviewsPath } from "#api/archive-references.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { annotations, apiVersion, labels } from "#api/labels.ts";
-import { runtimes, workflowRuns } from "#api/resources.ts";
+import { persistentWorkspaces, runtimes, workflowRuns } from "#api/resources.ts";
+import { reportOn } from "#api/workspace-save.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { reviewReferences } from "#extension-api/archive/references.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
@@ -197,10 +199,24 @@ test.each([
   expect(await isKept(ref)).toBe(expected);
 });
 
-test("an upload to a full store succeeds before the periodic sweep, if expired artifacts make space", async () => {
-  const sizeBytes = 600_000;
+test("artifacts expire even if the logs and caches cannot be trimmed", async () => {
+  const ref = await stored("a", 1);
+  await workflowRun("ci", { endedMsAgo: hour, artifacts: [ref] });
+  const { client, clock, random, store } = world;
+  const runtime = { name: "bash", uid: await createRuntime() };
+  const deps = { client, clock, random, store, logger, namespace, pod: "p", runtime, intervalMs: hour };
+  const failing = { sweep: () => Promise.reject(new Error("permission denied")) };
+  await sweepFullStore({ ...deps, keeper: failing, caches: failing }, signal);
+  expect(await isKept(ref)).toBe(false);
+});
+
+const sizeBytes = 600_000;
+
+/** Starts an agent, and fills most of its store with an expired artifact after the first periodic sweep. */
+async function startWithFullStore(): Promise<ArtifactRef> {
   const volume = new MemoryFiles({ root: "/artifacts", now: () => 0, capacityBytes: 1_000_000 });
   world = new AgentWorld({ volume });
+  world.savesWorkspaces = true;
   world.runtimeUid = await createRuntime();
   world.start();
   await world.until(() => world.clock.monotonic() > hour / 4, hour);
@@ -209,7 +225,27 @@ test("an upload to a full store succeeds before the periodic sweep, if expired a
   });
   const ref: ArtifactRef = { name: "old", driver: "Filesystem", type: "File", ...old, retentionSeconds: 1 };
   await workflowRun("ci", { endedMsAgo: hour, artifacts: [ref] });
+  return ref;
+}
 
+test("the save of a workspace sweeps a full store", async () => {
+  await startWithFullStore();
+  await world.createWorkspace("ws");
+  world.programs.set("a", () => ({ durationMs: 10, writesFiles: [{ path: "data", content: randomBytes(sizeBytes) }] }));
+  await world.createRun("a", { workspace: { name: "ws" } });
+  await world.assign("a");
+  await world.untilOver("a");
+  const api = world.client.of(persistentWorkspaces);
+  const read = () => api.get({ name: "ws", namespace });
+  const workspace = await read();
+  const save = { reason: "PodDeletion", request: "last", time: timestamp(world.clock.now()) } as const;
+  await api.update({ ...workspace, status: { ...workspace.status, phase: "Bound", save } }, "status");
+  await world.until(async () => reportOn(await read(), "last") !== undefined);
+  expect(reportOn(await read(), "last")).toEqual({ request: "last", archive: expect.any(String) });
+});
+
+test("an upload to a full store succeeds before the periodic sweep, if expired artifacts make space", async () => {
+  const ref = await startWithFullStore();
   world.programs.set("new", () => ({
     durationMs: 10,
     writesFiles: [{ path: "$KRUNTIME_ARTIFACTS_DIR/data", content: "x".repeat(sizeBytes) }],

@@ -17,6 +17,7 @@ import { errorMessage } from "#util/error-message.ts";
 import { hash8 } from "#util/hash.ts";
 import { type AgentDeps, type AttemptDeps, storeTimeoutMs } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
+import { withReclaim } from "../storage/reclaimer.ts";
 
 /**
  * Runs a transfer when the Pod has a slot for it.
@@ -198,18 +199,7 @@ function whileStoreIsDown<T>(
   work: () => Promise<T>,
   until = deadlineOf(run) ?? deps.clock.now() + storeTimeoutMs,
 ): Promise<T> {
-  async function withSpace(): Promise<T> {
-    try {
-      return await work();
-    } catch (error) {
-      if (!(error instanceof StoreUnavailableError && error.isFull) || pools.reclaim === undefined) throw error;
-      await pools.reclaim(signal);
-      if (signal.aborted) throw error;
-      // The sweep of another agent may have freed space, even if this one found nothing.
-      return work();
-    }
-  }
-  return retryTransient(withSpace, {
+  return retryTransient(() => withReclaim(pools.reclaim, signal, work), {
     clock: deps.clock,
     random: deps.random,
     signal,

@@ -198,3 +198,24 @@ test.each(["cab", "abc", "bac"])(
     expect(await Array.fromAsync(store.logs.list(), ({ runUid }) => runUid)).toEqual([...order.slice(1)].sort());
   },
 );
+
+test("a log that finds the store full is stored after a sweep", async () => {
+  let isFull = true;
+  const put: Store["logs"]["put"] = (...args) =>
+    isFull ? Promise.reject(new StoreRefusedError("the bucket is full", { isFull })) : store.logs.put(...args);
+  const keeper = keeperWith({ store: { ...store.logs, put } });
+  keeper.setReclaim(async () => {
+    isFull = false;
+  });
+  keeper.copy([record], [Buffer.from("line\n")]);
+  await kept(keeper);
+  expect([readdirSync(directory), await textOf(keeper)]).toEqual([[], "line\n"]);
+});
+
+test("a log that cannot be removed does not keep other logs from being trimmed", async () => {
+  for (const runUid of ["a", "b", "c"]) await store.logs.put({ runUid, attempt: 1 }, stream("log"), { maxBytes: 3 });
+  const remove = (runUid: string) =>
+    runUid === "b" ? Promise.reject(new StoreRefusedError("access denied")) : store.logs.delete(runUid);
+  await keeperWith({ store: { ...store.logs, delete: remove }, budgetBytes: 1 }).sweep(signal);
+  expect(await Array.fromAsync(store.logs.list(), ({ runUid }) => runUid)).toEqual(["b"]);
+});

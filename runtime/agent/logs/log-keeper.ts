@@ -6,6 +6,7 @@ import { ArtifactMissingError, isRetryable, type LogStore, type LogTarget, type 
 import { through } from "#stores/streams.ts";
 import { retryTransient } from "../retry.ts";
 import { Semaphore } from "../semaphore.ts";
+import { type Reclaim, withReclaim } from "../storage/reclaimer.ts";
 import { Checkpoints } from "./checkpoints.ts";
 
 export interface KeeperDeps extends BasePorts {
@@ -43,10 +44,16 @@ export class LogKeeper {
   readonly #unstored = new Map<string, { readonly target: LogTarget; readonly bytes: number }>();
   #unstoredBytes = 0;
   #isSpoolFailing = false;
+  #reclaim: Reclaim | undefined;
 
   constructor(deps: KeeperDeps) {
     this.#deps = deps;
     this.#checkpoints = new Checkpoints({ ...deps, upload: (target, signal) => this.#upload(target, signal) });
+  }
+
+  /** Lets uploads sweep a full store. The sweep also trims logs, so it is created after this keeper. */
+  setReclaim(reclaim: Reclaim | undefined): void {
+    this.#reclaim = reclaim;
   }
 
   /** Receives the agent's output, which is the masked records of one attempt and their lines. */
@@ -131,17 +138,21 @@ export class LogKeeper {
 
   /** Removes the logs from before `hour`, and keeps the newest `keptBytes` of that hour. */
   async #trim(store: LogStore, hour: number, keptBytes: number, signal: AbortSignal): Promise<void> {
+    const remove = (runUid: string) =>
+      store.delete(runUid).catch((error: unknown) => {
+        this.#deps.logger.warn("could not remove an old log; retrying in the next sweep", { runUid, error });
+      });
     const ofHour: (StoredRun & { readonly sizeBytes: number })[] = [];
     for await (const log of store.list()) {
       signal.throwIfAborted();
-      if (hourOf(log) < hour) await store.delete(log.runUid);
+      if (hourOf(log) < hour) await remove(log.runUid);
       else if (hourOf(log) === hour) ofHour.push(log);
     }
     let remainingBytes = keptBytes;
     for (const { runUid, sizeBytes } of ofHour.sort((a, b) => b.modifiedAt - a.modifiedAt)) {
       signal.throwIfAborted();
       remainingBytes -= sizeBytes;
-      if (remainingBytes < 0) await store.delete(runUid);
+      if (remainingBytes < 0) await remove(runUid);
     }
   }
 
@@ -168,7 +179,11 @@ export class LogKeeper {
     }
   }
 
-  async #upload(target: LogTarget, signal: AbortSignal): Promise<void> {
+  #upload(target: LogTarget, signal: AbortSignal): Promise<void> {
+    return withReclaim(this.#reclaim, signal, () => this.#put(target, signal));
+  }
+
+  async #put(target: LogTarget, signal: AbortSignal): Promise<void> {
     const { store, budgetBytes } = this.#deps;
     const log = await this.open(target);
     try {

@@ -1,7 +1,27 @@
 import { type Clock, sleep } from "#kube/ports.ts";
+import { StoreUnavailableError } from "#stores/port.ts";
 
 /** Returns when a sweep that began after the call has ended, or as soon as `signal` is aborted. */
 export type Reclaim = (signal: AbortSignal) => Promise<void>;
+
+export const isStoreFull = (error: unknown): boolean => error instanceof StoreUnavailableError && error.isFull;
+
+/** Runs `work`. If it finds the store full, runs it once more after a sweep. */
+export async function withReclaim<T>(
+  reclaim: Reclaim | undefined,
+  signal: AbortSignal,
+  work: () => Promise<T>,
+): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!isStoreFull(error) || reclaim === undefined) throw error;
+    await reclaim(signal);
+    if (signal.aborted) throw error;
+    // The sweep of another agent may have freed space, even if this one found nothing.
+    return work();
+  }
+}
 
 /** A store that stays full keeps the agent sweeping for at most a fifth of the time. */
 const restFactor = 4;

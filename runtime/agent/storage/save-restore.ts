@@ -11,6 +11,7 @@ import { errorMessage } from "#util/error-message.ts";
 import { hash8 } from "#util/hash.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
+import { isStoreFull } from "./reclaimer.ts";
 import type { Workspaces } from "./workspaces.ts";
 
 export interface TransferContext extends AttemptDeps {
@@ -119,6 +120,8 @@ async function transfer<T>(
   );
   function isTransient(error: unknown): boolean {
     lastError = `: ${errorMessage(error)}`;
+    // A terminating Pod cannot wait for the end of a sweep, so the save keeps trying during the sweep.
+    if (isStoreFull(error)) void pools.reclaim?.(signal);
     if (!canPass(error) || !mayWait()) return false;
     onRetry(errorMessage(error));
     return true;

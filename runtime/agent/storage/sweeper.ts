@@ -75,10 +75,17 @@ async function sweep(deps: SweeperDeps, signal: AbortSignal): Promise<void> {
   const { clock, logger, intervalMs } = deps;
   const removed = await sweepArtifacts(deps, intervalMs, signal);
   if (removed > 0) logger.info("removed unreferenced artifacts", { runs: removed });
-  await deps.keeper?.sweep(signal);
-  await deps.caches?.sweep();
-  if (deps.savedWorkspaces) await sweepSavedWorkspaces(deps, deps.savedWorkspaces, intervalMs, signal);
-  await deps.store.abandonUploads?.(clock.now() - abandonedMs);
+  /** A lasting error in one part must not keep the later parts from freeing space. */
+  const warn = (action: string) => (error: unknown) => {
+    signal.throwIfAborted();
+    logger.warn(`could not ${action}; retrying in the next sweep`, { error });
+  };
+  await deps.keeper?.sweep(signal).catch(warn("trim the logs"));
+  await deps.caches?.sweep().catch(warn("trim the caches"));
+  if (deps.savedWorkspaces) {
+    await sweepSavedWorkspaces(deps, deps.savedWorkspaces, intervalMs, signal).catch(warn("sweep saved workspaces"));
+  }
+  await deps.store.abandonUploads?.(clock.now() - abandonedMs).catch(warn("remove abandoned uploads"));
   const expired = await sweepExpiredArtifacts(deps, Math.min(intervalMs, maxExpiryMarginMs), signal);
   if (expired > 0) logger.info("removed expired and deleted artifacts", { artifacts: expired });
 }
