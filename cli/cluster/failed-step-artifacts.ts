@@ -1,4 +1,4 @@
-/** The artifacts of a failed step are listed only by the step's Run, so that other jobs cannot download them. */
+/** The artifacts of a failed or cancelled step are listed only by the step's Run, so that other jobs cannot download them. */
 import type { StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
@@ -17,6 +17,7 @@ interface FailedStep {
   readonly job: string;
   readonly failedStep: string;
   readonly runName: string;
+  readonly isCancelled: boolean;
 }
 
 const concurrentReads = 16;
@@ -29,16 +30,19 @@ export async function readFailedStepArtifacts(
   maxSteps = Number.POSITIVE_INFINITY,
 ): Promise<FailedStepArtifact[]> {
   const { namespace = "" } = run.metadata;
-  async function read({ runName, ...step }: FailedStep): Promise<FailedStepArtifact[]> {
+  async function read({ runName, job, failedStep }: FailedStep): Promise<FailedStepArtifact[]> {
     try {
       const child = await client.of(runs).get({ namespace, name: runName });
-      return artifactsOfRun(child).map((entry) => ({ ...entry, ...step }));
+      return artifactsOfRun(child).map((entry) => ({ ...entry, job, failedStep }));
     } catch (error) {
       if (isNotFound(error) || isForbidden(error)) return [];
       throw error;
     }
   }
-  const steps = failedStepsOfRun(run, used, []).slice(0, maxSteps);
+  // The steps that `fail-fast` has cancelled must not displace the step that failed.
+  const steps = failedStepsOfRun(run, used, [])
+    .sort((a, b) => Number(a.isCancelled) - Number(b.isCancelled))
+    .slice(0, maxSteps);
   const found: FailedStepArtifact[][] = [];
   while (steps.length > 0) found.push(...(await Promise.all(steps.splice(0, concurrentReads).map(read))));
   return found.flat();
@@ -54,8 +58,8 @@ function failedStepsOfRun({ status }: WorkflowRun, used: UsedRuns, callers: read
 
 function failedStepsOfJob(job: string, steps: readonly StepStatus[] = [], prefix = ""): FailedStep[] {
   return steps.flatMap(({ name, phase, runName, steps: inner }) =>
-    phase === "Failed" && runName !== undefined
-      ? [{ job, failedStep: prefix + name, runName }]
+    (phase === "Failed" || phase === "Cancelled") && runName !== undefined
+      ? [{ job, failedStep: prefix + name, runName, isCancelled: phase === "Cancelled" }]
       : failedStepsOfJob(job, inner, `${prefix}${name}/`),
   );
 }

@@ -54,6 +54,6 @@ export const salvageArtifacts: Update<"UPLOADED"> = ({ outcome }, { artifactRefs
 export const failToSalvageArtifacts: Update<"FAILED"> = ({ outcome }, { artifactRefs, message }) => ({
   outcome: withArtifacts(outcome, artifactRefs, message),
 });
-export const stopSalvagingArtifacts: Update<"CANCEL" | "INTERRUPT"> = ({ outcome }, { message }) => ({
+export const stopSalvagingArtifacts: Update<"INTERRUPT"> = ({ outcome }, { message }) => ({
   outcome: withArtifacts(outcome, [], message),
 });

@@ -36,7 +36,7 @@ const base = setup({
     hasArtifacts: (_, { artifacts }: { artifacts: number }) => artifacts > 0,
     /** The outcome to report is that the program was killed while it was running. */
     wasInterrupted: ({ context }) => wasInterrupted(context.outcome),
-    /** The program failed or timed out, and there is at least one artifact to store. */
+    /** The program failed, timed out, exceeded one of its limits or was cancelled, and there is at least one artifact to store. */
     failedWithArtifacts: ({ context }, { artifacts }: { artifacts: number }) =>
       needsUpload(context.outcome) && artifacts > 0,
     /** There is an outcome to report. */
@@ -315,7 +315,7 @@ const statechart = base.createStateConfig({
             target: "Salvaging",
             actions: "collect",
             description:
-              "All processes of the cancelled, interrupted or timed-out program have exited. The agent reads any outputs that the program wrote.",
+              "All processes of the stopped program have exited. The agent reads any outputs that the program wrote.",
             meta: { writer: "agent" },
           },
           {
@@ -350,7 +350,7 @@ const statechart = base.createStateConfig({
             guard: { type: "failedWithArtifacts", params: ({ event }) => event },
             target: "SalvagingArtifacts",
             actions: [remember(updates.salvage), "upload"],
-            description: "The last attempt of a task failed or timed out, and it wrote artifacts.",
+            description: "The last attempt of a task failed or was stopped, and it wrote artifacts.",
             meta: { writer: "agent" },
           },
           {
@@ -371,12 +371,13 @@ const statechart = base.createStateConfig({
       },
     },
     SalvagingArtifacts: {
-      description: "The program failed. The agent is uploading the artifacts that it wrote, such as a test report.",
+      description:
+        "The program failed or was stopped. The agent is uploading the artifacts that it wrote, such as a test report. If termination is requested, the upload fails after 10 seconds.",
       on: {
         UPLOADED: {
           target: "Reporting",
           actions: [remember(updates.salvageArtifacts), "report"],
-          description: "All artifacts of the failed program are stored.",
+          description: "All artifacts of the program are stored.",
           meta: { writer: "agent" },
         },
         FAILED: {
@@ -384,13 +385,6 @@ const statechart = base.createStateConfig({
           actions: [remember(updates.failToSalvageArtifacts), "report"],
           description:
             "An artifact could not be stored. The status message mentions the problem, but the Run keeps its original failure reason.",
-          meta: { writer: "agent" },
-        },
-        CANCEL: {
-          target: "Killing",
-          actions: [remember(updates.stopSalvagingArtifacts), "kill"],
-          description:
-            "Termination was requested. The agent stops the upload, and the Run keeps its original failure reason.",
           meta: { writer: "agent" },
         },
         INTERRUPT: {

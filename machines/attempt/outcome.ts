@@ -16,7 +16,7 @@ export type AttemptOutcome =
       outputs?: Outputs;
       artifactRefs?: ArtifactRef[];
     }
-  | { kind: "Cancelled"; message: string; outputs?: Outputs }
+  | { kind: "Cancelled"; message: string; outputs?: Outputs; artifactRefs?: ArtifactRef[] }
   | { kind: "Paused"; snapshot: ArtifactRef }
   | { kind: "HandedBack"; message: string };
 
@@ -49,9 +49,17 @@ export function success(outputs: Outputs, artifactRefs: ArtifactRef[]): AttemptO
   return { kind: "Succeeded", exitCode: 0, outputs, artifactRefs };
 }
 
+/** `DiskPressure` is not listed, because the files must be removed before the kubelet evicts the Pod. */
+const ownLimitReasons: readonly RunFailureReason[] = [
+  "MemoryLimitExceeded",
+  "DiskLimitExceeded",
+  "ProcessLimitExceeded",
+];
+
 /** Whether the program was killed while it was running. The outputs that it wrote until then are kept. */
 export function wasInterrupted(outcome: AttemptOutcome | undefined): boolean {
-  if (outcome?.kind === "Failed") return ["Timeout", "PodDeleted", "PodEvicted"].includes(outcome.reason);
+  if (outcome?.kind === "Failed")
+    return ["Timeout", "PodDeleted", "PodEvicted", ...ownLimitReasons].includes(outcome.reason);
   return outcome?.kind === "Cancelled";
 }
 
@@ -67,19 +75,20 @@ export function withoutOutputs(outcome: AttemptOutcome | undefined, why: string)
   return { ...rest, message: `${outcome.message}; its outputs were not recorded: ${why}` };
 }
 
-/** Whether the program failed or timed out, and no upload was tried yet. A cancellation or a drain has no time for one. */
+/** Whether the program failed or was stopped, and no upload was tried yet. A drain has no time for one. */
 export function needsUpload(outcome: AttemptOutcome | undefined): boolean {
+  if (outcome?.kind === "Cancelled") return outcome.artifactRefs === undefined;
   if (outcome?.kind !== "Failed" || outcome.artifactRefs !== undefined) return false;
-  return ["ExitNonZero", "OutOfMemory", "Timeout"].includes(outcome.reason);
+  return ["ExitNonZero", "OutOfMemory", "Timeout", ...ownLimitReasons].includes(outcome.reason);
 }
 
-/** Adds the stored artifacts to a failure, and mentions why any others were not stored. The original reason is kept. */
+/** Adds the stored artifacts to an outcome, and mentions why any others were not stored. The original reason is kept. */
 export function withArtifacts(
   outcome: AttemptOutcome | undefined,
   artifactRefs: ArtifactRef[] | undefined,
   problem?: string,
 ): AttemptOutcome | undefined {
-  if (outcome?.kind !== "Failed") return outcome;
+  if (outcome?.kind !== "Failed" && outcome?.kind !== "Cancelled") return outcome;
   return {
     ...outcome,
     ...(artifactRefs && { artifactRefs }),

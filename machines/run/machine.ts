@@ -67,7 +67,14 @@ export type RunEvent =
       now: number;
     }
   /** Scheduler while Pending, controller while Paused, agent otherwise: termination was requested, and nothing is running. */
-  | { type: "CANCEL"; message: string; usage?: RunUsage; outputs?: Record<string, string>; now: number }
+  | {
+      type: "CANCEL";
+      message: string;
+      usage?: RunUsage;
+      outputs?: Record<string, string>;
+      artifactRefs?: ArtifactRef[];
+      now: number;
+    }
   /** Controller: the Pod is permanently lost, or its agent has been unresponsive for too long. */
   | { type: "POD_LOST"; reason: LostReason; message: string; retry: Retry; now: number }
   /** Scheduler: the Run's requests can never be satisfied. */

@@ -26,6 +26,8 @@ export interface CollectRequest {
   /** Milliseconds since the epoch. */
   readonly now: () => number;
   readonly signal?: AbortSignal;
+  /** Stores small artifacts first, because there may not be time for all artifacts. */
+  readonly isUrgent?: boolean;
   /** Receives each reference by name as soon as it is stored. A repeated call does not upload those artifacts again. */
   readonly stored?: Map<string, ArtifactRef>;
 }
@@ -69,7 +71,8 @@ export async function collectArtifacts(
   let left = limits.totalBytes;
   const budget = new EntryBudget(limits.tree.entries);
   const chosen = new Set(entries.toSorted(largestFirst).slice(0, limits.artifacts));
-  for (const entry of entries.filter((one) => chosen.has(one))) {
+  const ordered = request.isUrgent ? entries.toSorted((a, b) => assumedBytes(a) - assumedBytes(b)) : entries;
+  for (const entry of ordered.filter((one) => chosen.has(one))) {
     try {
       const artifact = await examine(files, request, entry, budget);
       const ref = stored.get(entry.name) ?? (await storeOne(files, store, request, artifact, left));
@@ -81,8 +84,11 @@ export async function collectArtifacts(
     }
   }
   if (problem !== undefined) throw problem;
-  return [...stored.values()];
+  return [...stored.values()].sort((a, b) => Buffer.compare(Buffer.from(a.name), Buffer.from(b.name)));
 }
+
+/** Measuring a directory takes time, so it is assumed to be a report. */
+const assumedBytes = ({ kind, sizeBytes }: Entry): number => (kind === "Directory" ? 16 * 1024 * 1024 : sizeBytes);
 
 /** Directories and large files are usually the most expensive results to produce again. */
 function largestFirst(a: Entry, b: Entry): number {

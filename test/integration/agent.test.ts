@@ -128,7 +128,8 @@ test("cancelling at any point of an attempt ends it once and leaves nothing runn
     const { phase, artifactRefs } = await world.untilOver("a");
     expect(["Cancelled", "Succeeded"]).toContain(phase);
     // A partial artifact is never reported as complete.
-    expect(artifactRefs?.length ?? 0).toBe(phase === "Succeeded" ? 1 : 0);
+    if (phase === "Succeeded") expect(artifactRefs).toHaveLength(1);
+    for (const ref of artifactRefs ?? []) expect(await world.store.stat(ref)).toEqual({ sizeBytes: 1 });
     expect(world.executor.running).toEqual([]);
     expect([...world.executor.starts.values()].every((count) => count === 1)).toBe(true);
     world.crash();

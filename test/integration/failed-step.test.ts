@@ -84,6 +84,22 @@ test("the files of a failed step's last attempt can be downloaded, but are not a
   }
 });
 
+test("the files of a step that fail-fast has cancelled are listed, but are not artifacts of its job", async () => {
+  const directory = await mkdtemp(`${tmpdir()}/krt-stopped-`);
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const run = `
+    if [ \${{ matrix.suite }} = slow ]; then touch "$KRUNTIME_ARTIFACTS_DIR/junit.xml" ${directory}/started; sleep 600; fi
+    until [ -e ${directory}/started ]; do sleep 0.1; done
+    exit 1`;
+  const strategy = { "fail-fast": true, matrix: { suite: ["slow", "broken"] } };
+  const steps = [{ name: "unit", run }];
+  await cluster.create(workflowRuns, workflowRun("stopped", { test: { "runs-on": "bash", strategy, steps } }));
+  const jobs = Object.values((await ended("stopped", 1))?.jobs ?? {});
+  expect(jobs.map(({ phase }) => phase)).toContain("Cancelled");
+  expect(jobs.flatMap(({ artifacts = {} }) => Object.keys(artifacts))).toEqual([]);
+  expect((await krt("artifact", "list", "stopped", "-o", "name")).out).toMatch(/^test.*\/unit\/junit.xml\n$/);
+});
+
 test("a later step and exec can reach rejected artifacts, and the valid artifacts are stored", async () => {
   const write = 'cd "$KRUNTIME_ARTIFACTS_DIR"; touch plot; mkdir model; echo 42 > model/v1; ln -s v1 model/latest';
   const steps = [

@@ -58,7 +58,8 @@ test.concurrent.for([
   ],
   ["DiskLimitExceeded", "head -c 3M /dev/zero | tee ~/a >b; sleep 120", /used [4-6]\.\d MiB .* is 4\.0 MiB/],
 ] as const)("a task above a default limit fails with %s", async ([reason, script, message]) => {
-  const status = await statusOf(reason.toLowerCase(), script);
+  const status = await statusOf(reason.toLowerCase(), `echo > "$KRUNTIME_ARTIFACTS_DIR/report"; ${script}`);
+  expect(status?.artifactRefs).toMatchObject([{ name: "report" }]);
   expect(status).toMatchObject({ phase: "Failed", reason, message: expect.stringMatching(message), usage: {} });
 });
 

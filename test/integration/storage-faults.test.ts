@@ -2,6 +2,7 @@ import { afterEach, expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runs } from "#api/resources.ts";
 import { FilesError } from "#files/port.ts";
+import { sleep } from "#kube/ports.ts";
 import { StoreUnavailableError } from "#stores/port.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
@@ -128,6 +129,43 @@ test("a hanging store blocks neither a cancelled Run nor a timed-out Run", async
   expect((await world.status("late")).artifactRefs).toBeUndefined();
   expect(await world.files.stat("/workspace/runs")).toMatchObject({ kind: "Directory" });
   expect(await world.files.list("/workspace/runs", 10)).toEqual([]);
+});
+
+const terminate = (name: string) =>
+  world.client.of(runs).patch({ name, namespace: "default" }, { spec: { termination: { mode: "Immediate" } } });
+
+test("a cancelled Run stores its small artifacts first, and does not wait for a slow upload", async () => {
+  world = new AgentWorld();
+  const writesFiles = ["a-large-dump", "report"].map((name) => ({
+    path: `$KRUNTIME_ARTIFACTS_DIR/${name}`,
+    content: name,
+  }));
+  world.programs.set("a", () => ({ durationMs: 60_000, writesFiles, onSigterm: { afterMs: 10, exitCode: 1 } }));
+  let puts = 0;
+  disturb(["store.put"], () => (++puts === 1 ? undefined : new Promise(() => {})));
+  await world.createRun("a");
+  world.start();
+  await world.assign("a");
+  await world.until(() => world.executor.running.length === 1);
+  await terminate("a");
+  expect(await world.untilOver("a")).toMatchObject({
+    phase: "Cancelled",
+    artifactRefs: [{ name: "report" }],
+    message: expect.stringContaining("not all artifacts were stored: a Run that was stopped has only 10s"),
+  });
+});
+
+test.each([
+  [5000, { artifactRefs: [{ name: "f" }] }],
+  [15_000, { message: expect.stringContaining("has only 10s") }],
+])("a termination limits the upload of a failed Run, which needs %d ms", async (uploadMs, expected) => {
+  world = new AgentWorld();
+  world.programs.set("a", () => ({ ...leavesArtifact(), exitCode: 3 }));
+  disturb(["store.put"], () => terminate("a").then(() => sleep(world.clock, uploadMs)));
+  await world.createRun("a");
+  world.start();
+  await world.assign("a");
+  expect(await world.untilOver("a")).toMatchObject({ phase: "Failed", reason: "ExitNonZero", ...expected });
 });
 
 test("a full store is retried until it has space", async () => {

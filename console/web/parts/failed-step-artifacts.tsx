@@ -11,10 +11,10 @@ interface Props {
   readonly limit: number;
 }
 
-/** Lists the files that failed steps stored. They are not artifacts of the job, so they are read from the steps' Runs. */
+/** Lists the files of failed and cancelled steps. They are not artifacts of the job, so they are read from the Runs. */
 export function FailedStepArtifacts({ namespace, steps, limit }: Props) {
-  const failed = steps
-    .filter(({ step }) => step.phase === "Failed")
+  const failed = ["Failed", "Cancelled"]
+    .flatMap((phase) => steps.filter(({ step }) => step.phase === phase))
     .slice(0, limit)
     .map((one) => ({ ...one, path: pathTo("run-artifacts", namespace, one.log.runName) }));
   const fetched = useFetched<ArtifactRef[]>(failed.map(({ path }) => path));
@@ -23,7 +23,7 @@ export function FailedStepArtifacts({ namespace, steps, limit }: Props) {
       {failed.map(({ job, step, log, path }) => (
         <Artifacts
           key={path}
-          title={`Files of the failed step ${job.label} › ${step.title}`}
+          title={`Files of the ${step.phase.toLowerCase()} step ${job.label} › ${step.title}`}
           resource="runs"
           namespace={namespace}
           name={log.runName}

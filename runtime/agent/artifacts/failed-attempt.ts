@@ -34,8 +34,7 @@ export async function withUnstoredArtifacts(
   // A Run that is cancelled before its claim has no directories.
   if (attempt.run.status?.phase !== "Running" || !leavesResults(attempt, outcome)) return outcome;
   if (hasNoResults(files, attempt.layout)) return outcome;
-  const refs = outcome.kind === "Failed" ? (outcome.artifactRefs ?? []) : [];
-  const stored = refs.map(({ name }) => name);
+  const stored = (outcome.artifactRefs ?? []).map(({ name }) => name);
   const note = await keepUnstored(files, attempt.layout, stored).then(
     (isKept) => (isKept ? `; the files that were not stored are in ~/${unstoredDirectory} in the workspace` : ""),
     (error: unknown) =>

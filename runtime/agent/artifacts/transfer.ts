@@ -4,7 +4,9 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { deadlineOf, silenceMs } from "#api/runs.ts";
 import type { RunLayout } from "#files/layout.ts";
+import type { Cancel } from "#kube/ports.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
+import type { AttemptOutcome } from "#machines/attempt/outcome.ts";
 import { collectArtifacts } from "#runtime/artifacts/collect.ts";
 import { hasInitialFiles } from "#runtime/artifacts/initial-files.ts";
 import type { Retention } from "#runtime/artifacts/retention.ts";
@@ -91,21 +93,29 @@ const afterLimitMs = silenceMs - 10_000;
 const leastMs = 5000;
 /** A store that is down delays the report of a failed program only for this long. */
 const failedRetryMs = 30_000;
+/** The upload of a stopped program delays a termination, or the removal of its files, only for this long. */
+const stoppedUploadMs = 10_000;
 
 /** Returns the deadline for storing artifacts, in milliseconds since the epoch. A Run without a time limit has no deadline. */
 function uploadDeadline(run: Run, now: number): number {
   return Math.max((deadlineOf(run) ?? Number.POSITIVE_INFINITY) + afterLimitMs, now + leastMs);
 }
 
-/**
- * Stores the files in the program's artifacts directory.
- * @param program its `secrets` are values that must not appear in the status, which includes the names of artifacts
- */
+interface EndedProgram {
+  /** Values that must not appear in the status, which includes the names of artifacts. */
+  readonly secrets: readonly string[];
+  /** Undefined if the program succeeded. */
+  readonly outcome: AttemptOutcome | undefined;
+  /** Aborted when the termination of the Run is requested. */
+  readonly terminated: AbortSignal;
+}
+
+/** Stores the files in the program's artifacts directory. */
 export async function upload(
   { deps, pools }: AttemptDeps,
   run: Run,
   layout: RunLayout,
-  { secrets, hasFailed }: { readonly secrets: readonly string[]; readonly hasFailed: boolean },
+  { secrets, outcome, terminated }: EndedProgram,
   ended: AbortSignal,
 ): Promise<AttemptEvent> {
   const { clock, collections } = deps;
@@ -123,7 +133,16 @@ export async function upload(
   const cancel = Number.isFinite(left)
     ? clock.after(left, () => late.abort(new StoreUnavailableError(tooLate)))
     : undefined;
+  let cancelShortLimit: Cancel | undefined;
+  function startShortLimit(): void {
+    const message = `a Run that was stopped has only ${formatDuration(stoppedUploadMs)} for the upload`;
+    cancelShortLimit ??= clock.after(stoppedUploadMs, () => late.abort(new StoreUnavailableError(message)));
+  }
+  const isUrgent = terminated.aborted || (outcome?.kind === "Failed" && outcome.reason === "DiskLimitExceeded");
+  if (isUrgent) startShortLimit();
+  terminated.addEventListener("abort", startShortLimit);
   const request = {
+    isUrgent,
     directory: layout.artifacts,
     runUid: run.metadata.uid,
     runtime: deps.self.runtime,
@@ -144,7 +163,7 @@ export async function upload(
           (hold) => collectArtifacts(deps.files, stallGuarded(deps, run, signal, hold), request),
           signal,
         ),
-      hasFailed ? clock.now() + failedRetryMs : undefined,
+      outcome && clock.now() + failedRetryMs,
     );
     return { type: "UPLOADED", artifactRefs: [...refs] };
   } catch (thrown) {
@@ -161,6 +180,8 @@ export async function upload(
     throw error;
   } finally {
     cancel?.();
+    cancelShortLimit?.();
+    terminated.removeEventListener("abort", startShortLimit);
     await collections?.end(id);
   }
 }

@@ -69,6 +69,7 @@ export class AttemptRunner {
   #howKilled: string | undefined;
   /** The message of a requested termination. It is saved because the statechart ignores CANCEL while the claim is in flight. */
   #termination: string | undefined;
+  readonly #terminated = new AbortController();
   #ending: Promise<void> | undefined;
   readonly #processesExited = new AbortController();
   readonly #opened = Promise.withResolvers<void>();
@@ -188,6 +189,7 @@ export class AttemptRunner {
       return;
     }
     this.#termination = termination.message ?? "cancelled by user";
+    this.#terminated.abort("terminated");
     this.#cancel();
   }
 
@@ -250,7 +252,7 @@ export class AttemptRunner {
         this.#runEffect(() => (outcome ? salvage(deps, this.#attempt, outcome) : collect(deps, this.#attempt)));
         return;
       case "upload": {
-        const program = { secrets: this.#attempt.log.allSecrets, hasFailed: outcome !== undefined };
+        const program = { secrets: this.#attempt.log.allSecrets, outcome, terminated: this.#terminated.signal };
         this.#runEffect((signal) => upload(this.#context, this.run, this.#attempt.layout, program, signal));
         return;
       }

@@ -84,7 +84,7 @@ async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: 
 function rejectedOutcome(outcome: AttemptOutcome, { message }: Error): AttemptOutcome {
   const why = `the API server rejected the program's result: ${message}`;
   const hasFailed = outcome.kind !== "Succeeded" && "outputs" in outcome;
-  const withoutRefs = outcome.kind === "Failed" ? { ...outcome, artifactRefs: [] } : outcome;
+  const withoutRefs = "artifactRefs" in outcome ? { ...outcome, artifactRefs: [] } : outcome;
   return (
     (hasFailed ? withoutOutputs(withoutRefs, why) : undefined) ?? failure({ reason: "OutputsInvalid", message: why })
   );

@@ -21,11 +21,10 @@ export async function collect(deps: AgentDeps, attempt: Attempt): Promise<Attemp
   return { type: "FAILED", reason: "OutputsInvalid", message, outputs: event.outputs };
 }
 
-/** Like {@link collect}, for an attempt that did not succeed. A requested termination does not wait for an upload. */
+/** Like {@link collect}, for an attempt that did not succeed. */
 export async function salvage(deps: AgentDeps, attempt: Attempt, outcome: AttemptOutcome): Promise<AttemptEvent> {
   const event = await collect(deps, attempt);
-  const storesArtifacts = leavesResults(attempt, outcome) && attempt.run.spec.termination === undefined;
-  return event.type === "COLLECTED" && !storesArtifacts ? { ...event, artifacts: 0 } : event;
+  return event.type === "COLLECTED" && !leavesResults(attempt, outcome) ? { ...event, artifacts: 0 } : event;
 }
 
 async function readResults(deps: AgentDeps, { run, layout, log, sharing }: Attempt): Promise<AttemptEvent> {

@@ -160,7 +160,8 @@ const success: Readonly<Record<string, readonly AttemptEvent[]>> = {
 };
 
 const limited = ["Preparing", "Staging", "Starting", "Executing"];
-const cancellable = ["Assigned", ...limited, "Collecting", "Uploading", "SalvagingArtifacts"];
+const cancellable = ["Assigned", ...limited, "Collecting", "Uploading"];
+const interruptible = [...limited, "Collecting", "Uploading", "SalvagingArtifacts"];
 
 function eventsIn(snapshot: AnyMachineSnapshot, exitCode: number): AttemptEvent[] {
   const state = String(snapshot.value);
@@ -233,9 +234,7 @@ const outlastedDrain = (exitCode: number): Scene<AttemptStage, AttemptEvent> => 
       ? [{ type: "COLLECTED", outputs: {}, artifacts: 1 } as const]
       : []),
     ...(value === "Executing" ? [{ type: "EXIT", exitCode } as const] : []),
-    ...(value !== "Assigned" && cancellable.includes(String(value))
-      ? [{ type: "INTERRUPT", reason: "PodDeleted", message } as const]
-      : []),
+    ...(interruptible.includes(String(value)) ? [{ type: "INTERRUPT", reason: "PodDeleted", message } as const] : []),
   ],
   async build() {
     const stage = new AttemptStage();
@@ -293,6 +292,7 @@ export const attemptArrangements = arranged<AttemptStage, AttemptEvent>({
     },
     async COLLECTED(stage, { artifacts }) {
       if (artifacts > 0) await stage.world.files.writeFile(`${stage.layout.artifacts}/file`, Buffer.from("text"));
+      else await stage.world.files.remove(`${stage.layout.artifacts}/file`);
       stage.goOn("Collecting", artifacts > 0 ? "Uploading" : "Reporting");
     },
     UPLOADED: (stage) => stage.goOn("Uploading", "Reporting"),

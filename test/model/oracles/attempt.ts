@@ -51,7 +51,8 @@ export const attemptOracle: Oracle = {
     Killing: { GONE: true, FENCED: (before) => has(before, "outcome") },
     // This state only reads from disk and nothing is running, so there is nothing to stop.
     Salvaging: always("COLLECTED", "FAILED", "FENCED"),
-    SalvagingArtifacts: always("UPLOADED", "FAILED", "INTERRUPT", ...interruptible),
+    // A termination only shortens the time limit of this upload.
+    SalvagingArtifacts: always("UPLOADED", "FAILED", "INTERRUPT", "FENCED"),
     Reporting: always("REPORTED", "FENCED"),
   },
   leadsTo: {
@@ -66,7 +67,7 @@ export const attemptOracle: Oracle = {
     COLLECTED: ({ before, event }) => {
       if (field(event, "artifacts") === 0) return ["Reporting"];
       if (before.phase === "Collecting") return ["Uploading"];
-      const isUrgent = part(before, "kind") === "Cancelled" || part(before, "reason") === "PodDeleted";
+      const isUrgent = part(before, "reason") === "PodDeleted";
       const wasTried = part(before, "artifactRefs") !== undefined;
       return [isUrgent || wasTried ? "Reporting" : "SalvagingArtifacts"];
     },

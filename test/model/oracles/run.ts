@@ -156,7 +156,7 @@ export const runOracle: Oracle = {
       "only a timeout ends as Timeout": (after.phase === "Timeout") === (after.reason === "Timeout"),
       "artifacts are those of the last attempt, and are reported with its result":
         !has(after, "artifactRefs") ||
-        (["Succeeded", "Failed", "Timeout"].includes(after.phase) &&
+        (["Succeeded", "Failed", "Timeout", "Cancelled"].includes(after.phase) &&
           JSON.stringify(after.artifactRefs) === JSON.stringify(field(move.event, "artifactRefs"))),
       "outputs are those of the last attempt, and are told with its end":
         !has(after, "outputs") ||

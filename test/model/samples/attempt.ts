@@ -34,7 +34,7 @@ export const attemptSamples: Samples<AttemptEvent> = {
 };
 
 export const attemptWalk: Walk = {
-  minimumPaths: 708,
+  minimumPaths: 819,
   samples: attemptSamples,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as AttemptSnapshot;
