@@ -14,6 +14,7 @@ import {
   rejectionOf,
 } from "#controllers/workflow-action/index.ts";
 import { inOrder } from "#controllers/workflow-run/actions/apply.ts";
+import { readChangedTemplates } from "#controllers/workflow-run/actions/changed-templates.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { createSources } from "#controllers/workflow-run/run/source.ts";
 import { namespaces } from "#kube/builtin.ts";
@@ -119,7 +120,9 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
       throw new Error("the statechart accepted a run that is not archived");
 
     const plan = await sources.archivedPlan(record.workflowRun, record.snapshot);
-    const { rejection, status } = retryArchived(action, archived, plan, clock.now(), record.calledRuns);
+    const changedTemplates = await readChangedTemplates(deps.client, record.workflowRun, record.snapshot);
+    const earlierWork = { calledRuns: record.calledRuns, changedTemplates };
+    const { rejection, status } = retryArchived(action, archived, plan, clock.now(), earlierWork);
     if (rejection !== undefined) return finish(rejection);
     if (live && !hasClaimed(action, live) && (ownerOf(live) || !isCopyOf(archived, live))) return discard(live);
 

@@ -2,6 +2,7 @@ import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction, JobStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasLostJobs } from "#archive/record.ts";
 import { applyActions, recordActions } from "#controllers/workflow-run/actions/apply.ts";
+import type { EarlierWork } from "#controllers/workflow-run/run/context.ts";
 import { withHistory } from "#machines/lib/history.ts";
 import { restoreWorkflowRun, workflowRunStatus } from "#machines/workflow-run/machine.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
@@ -29,7 +30,7 @@ export function retryArchived(
   archived: WorkflowRun,
   plan: WorkflowPlan | undefined,
   now: number,
-  calledRuns: readonly WorkflowRun[] = [],
+  { calledRuns = [], changedTemplates = [] }: EarlierWork,
 ): { readonly rejection: AppliedAction | undefined; readonly status: WorkflowRunStatus } {
   const run = asRecreated(archived);
   const applied = applyActions(restoreWorkflowRun(run.status), [action], {
@@ -37,6 +38,7 @@ export function retryArchived(
     // A summary of the jobs does not show which of them must run again.
     ...(plan && !hasLostJobs(archived) && { plan }),
     calledRuns: calledRuns.map(asRecreated),
+    changedTemplates,
     now,
   });
   return {

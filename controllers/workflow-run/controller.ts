@@ -18,6 +18,7 @@ import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import { reconcileObject } from "#kube/reconcile.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
+import { readChangedTemplates, readRevision } from "./actions/changed-templates.ts";
 import { createActionInbox } from "./actions/inbox.ts";
 import { createEffects, effectsAtOnce } from "./children/effects.ts";
 import { lacksTtl, needsTermination } from "./children/follow-ups.ts";
@@ -257,6 +258,8 @@ export function createWorkflowRunController(
     const isRetried = isContinued || inbox.pending.some(({ spec }) => reopensRun(spec.action));
     const isFinal = hasEnded(run.status?.phase) && !isRetried;
     const source: Source = isFinal ? { kind: "ended" } : await sources.of(run);
+    const mayReopen = isRetried && parent === undefined && hasEnded(run.status?.phase) && source.kind === "plan";
+    const changedTemplates = mayReopen ? await readChangedTemplates(client, run, await readRevision(client, run)) : [];
     // A run can have very many finished Runs, and only a Retry needs all of them.
     const neededRuns = isRetried ? informers.runs.byIndex("owner", uid) : ownRuns;
     return {
@@ -277,7 +280,7 @@ export function createWorkflowRunController(
       waitingBelow: () => [...family.below(run)].filter(waitsForResume).map(({ metadata }) => metadata.name),
       children: await findChildren(run, ownChildren, namedChildren(run), informers.workflowRuns, workflowRunClient),
       batches: await findChildren(run, ownBatches, namedBatches(run), informers.batches, client.of(batches)),
-      ...(isRetried && { earlierWork: earlierWorkOf(run) }),
+      ...(isRetried && { earlierWork: { ...earlierWorkOf(run), changedTemplates } }),
       relatives: () => family.relativesOf(run),
       runtimeOf: (name) => informers.runtimes.get(`${run.metadata.namespace}/${name}`),
       earlierRequests: (workspace) =>

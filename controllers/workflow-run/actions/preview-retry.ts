@@ -9,6 +9,7 @@ import { listOf } from "#workflows/field-error.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";
 import type { EarlierWork } from "../run/context.ts";
+import { withChangeNotice } from "./changed-templates.ts";
 import { describeAttempt } from "./describe-attempt.ts";
 import { requestObservers } from "./observe-request.ts";
 import { type ActionRequest, requestOf } from "./request.ts";
@@ -57,7 +58,8 @@ function preview(
   const { metadata, status } = target.run;
   const action = { metadata, spec: { workflowRef: { name: metadata.name }, ...spec } };
   const request = requestOf(action, { ...target, plan: planOf(target), now }, restoreWorkflowRun(status));
-  return rejectionOf(requestObservers, request) ?? { outcome: "Succeeded", message: describe(request) };
+  const rejection = rejectionOf(requestObservers, request);
+  return rejection ?? { outcome: "Succeeded", message: withChangeNotice(describe(request), target.changedTemplates) };
 }
 
 function planOf({ run, revision }: RetryTarget): WorkflowPlan | undefined {

@@ -6,12 +6,11 @@ import type { KubeObject } from "#api/meta.ts";
 import { batches, persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { asRecreated } from "#controllers/workflow-restore/retry-archived.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
-import { controllerRevisions } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import type { Client, ResourceClient } from "#kube/resource.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { calledRunName } from "../run/family.ts";
+import { readChangedTemplates, readRevision } from "./changed-templates.ts";
 import type { RetryTarget } from "./preview-retry.ts";
 
 /** Reads the objects that `krt` and the console need to preview a Retry or a Skip, with the user's permissions. */
@@ -23,9 +22,14 @@ export async function readRetryTarget(
   const run = await client.of(workflowRuns).get({ name, namespace });
   if (isFromArchive(run)) {
     const { snapshot, calledRuns } = await readArchivedFamily(client, run.metadata);
-    return { run: asRecreated(run), revision: snapshot, runUids: [], calledRuns: calledRuns.map(asRecreated) };
+    return {
+      run: asRecreated(run),
+      revision: snapshot,
+      runUids: [],
+      calledRuns: calledRuns.map(asRecreated),
+      changedTemplates: await readChangedTemplates(client, run, snapshot),
+    };
   }
-  const ref = run.status?.snapshotRef;
   const calledRuns: WorkflowRun[] = [];
   for (let level = 1, callers = [run]; level < maxLevels && callers.length > 0; level++) {
     const called = await childrenOf(callers.filter(hasCalls), client.of(workflowRuns));
@@ -34,7 +38,7 @@ export async function readRetryTarget(
   }
   const owners = [run, ...calledRuns.filter(({ status }) => status?.phase !== "Succeeded")];
   const [revision, childRuns, childBatches, workspaces] = await Promise.all([
-    ref && orNothing(client.of(controllerRevisions).get({ ...ref, namespace })),
+    readRevision(client, run),
     childrenOf([run], client.of(runs)),
     childrenOf(owners, client.of(batches)),
     retry?.fromFailedStep ? childrenOf(owners, client.of(persistentWorkspaces)) : [],
@@ -46,6 +50,7 @@ export async function readRetryTarget(
     calledRuns,
     batches: childBatches,
     jobWorkspaces: workspaces,
+    changedTemplates: await readChangedTemplates(client, run, revision),
   };
 }
 

@@ -3,6 +3,7 @@ import { type Settled, step } from "#machines/lib/settle.ts";
 import { type WorkflowRunEvent, type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { planIn, type RunContext } from "../run/context.ts";
 import { retryByCaller } from "../run/family.ts";
+import { withChangeNotice } from "./changed-templates.ts";
 import { atEveryDepth, describeAttempt } from "./describe-attempt.ts";
 import { planRetry, type RetryResult } from "./plan-attempt.ts";
 import type { ActionRequest, Applied } from "./request.ts";
@@ -16,7 +17,7 @@ export function retry(request: ActionRequest): Applied {
     ...(atEveryDepth(attempt, ({ keptSteps }) => keptSteps).size > 0 && { fromFailedStep: true }),
   };
   const message = `WorkflowRun ${request.run.metadata.name} was restarted: ${describeAttempt(attempt)}`;
-  return { snapshot, taken, history, message };
+  return { snapshot, taken, history, message: withChangeNotice(message, request.changedTemplates) };
 }
 
 /** Reopens a finished child run whose calling job is being retried. Returns undefined for any other run. */

@@ -1,5 +1,6 @@
 import { clip } from "#machines/lib/text.ts";
 import { listOf } from "#workflows/field-error.ts";
+import { withChangeNotice } from "./changed-templates.ts";
 import { describeAttempt } from "./describe-attempt.ts";
 import type { SkipResult } from "./plan-skip.ts";
 import type { ActionRequest, Applied } from "./request.ts";
@@ -13,12 +14,8 @@ export function skip(request: ActionRequest): Applied {
   const jobs = listOf(selected.map(({ id }) => id));
   const suppliedOutputs = Object.keys(action.spec.skip?.outputParameters ?? {}).length > 0;
   const history = { jobs: clip(jobs, 512), ...(suppliedOutputs && { suppliedOutputs }) };
-  return {
-    snapshot,
-    taken,
-    history,
-    message: `WorkflowRun ${run.metadata.name} continues without ${jobs}: ${describeAttempt(attempt)}`,
-  };
+  const message = `WorkflowRun ${run.metadata.name} continues without ${jobs}: ${describeAttempt(attempt)}`;
+  return { snapshot, taken, history, message: withChangeNotice(message, request.changedTemplates) };
 }
 
 export function acceptedSkip({ skipResult }: ActionRequest): SkipResult {

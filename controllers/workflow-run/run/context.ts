@@ -53,6 +53,8 @@ export interface EarlierWork {
   readonly calledRuns?: readonly WorkflowRun[];
   readonly batches?: readonly Batch[];
   readonly jobWorkspaces?: readonly PersistentWorkspace[];
+  /** The Workflows and Actions that have changed since the run started. Another attempt does not get these changes. */
+  readonly changedTemplates?: readonly string[];
 }
 
 /** Everything that the controller has read for one reconcile of a WorkflowRun. */

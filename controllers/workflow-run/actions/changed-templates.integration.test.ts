@@ -1,0 +1,48 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { workflowRuns, workflows } from "#api/resources.ts";
+import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { previewRetry } from "./preview-retry.ts";
+import { readRetryTarget } from "./read-retry-target.ts";
+
+let world: ActionWorld;
+beforeEach(async () => {
+  world = await new ActionWorld().start();
+  const templates = {
+    inner: { work: job(["one"]) },
+    top: { bad: job(["one"]), call: { needs: "bad", uses: "inner" } },
+  };
+  for (const [name, jobs] of Object.entries(templates)) {
+    await world.plane.create(workflows, { metadata: { name, namespace }, spec: { jobs } });
+  }
+  await world.plane.create(workflowRuns, {
+    metadata: { name: "ci", namespace },
+    spec: { workflowRef: { name: "top" } },
+  });
+  await world.plane.settle();
+  await world.finish("ci", "bad", "one", "Failed");
+});
+afterEach(() => world.stop());
+
+async function edit(name: string, change: Partial<WorkflowSpec>): Promise<void> {
+  const api = world.plane.client.of(workflows);
+  const stored = await api.get({ name, namespace });
+  await api.update({ ...stored, spec: { ...stored.spec, ...change } });
+}
+
+test.each<[string, () => Promise<unknown>, string | undefined]>([
+  ["an edit", () => edit("top", { env: { FIXED: "yes" } }), "Workflow top"],
+  ["an edit of a called Workflow", () => edit("inner", { env: { FIXED: "yes" } }), "Workflow inner"],
+  ["a paused schedule", () => edit("top", { on: { schedule: [{ cron: "0 0 * * *", suspend: true }] } }), undefined],
+  ["a deletion", () => world.plane.client.of(workflows).delete({ name: "top", namespace }), undefined],
+])(
+  "after %s, a Retry and its preview name only the definitions that would run differently",
+  async (_, change, named) => {
+    await change();
+    const target = await readRetryTarget("ci", {}, { client: world.plane.client, namespace });
+    for (const { message = "" } of [previewRetry(target, {}, 0), await world.ask("ci", "Retry")]) {
+      expect(message).toContain("will run again");
+      expect(/; ([^;]+) has changed since the run started/.exec(message)?.[1]).toBe(named);
+    }
+  },
+);

@@ -1,0 +1,74 @@
+/** A Retry uses the run's snapshot, which surprises a user who has just deployed a fix. This module finds what has changed. */
+
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { actions, workflows } from "#api/resources.ts";
+import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import type { Client, ResourceType } from "#kube/resource.ts";
+import { isForbidden, isNotFound } from "#kube/transport.ts";
+import { jsonEqual } from "#util/json.ts";
+import { withRunNumbers } from "#workflows/dialects.ts";
+import { listOf } from "#workflows/field-error.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { type FrozenTemplate, readSnapshot } from "#workflows/snapshot.ts";
+
+/** Reads the snapshot of a run that is in the cluster. */
+export async function readRevision(
+  client: Client,
+  { metadata, status }: WorkflowRun,
+): Promise<ControllerRevision | undefined> {
+  const ref = status?.snapshotRef;
+  return ref && orNothing(client.of(controllerRevisions).get({ ...ref, namespace: metadata.namespace }));
+}
+
+/** Returns the Workflows and Actions that differ from a top-level run's snapshot, such as `Workflow sales`. */
+export async function readChangedTemplates(
+  client: Client,
+  run: WorkflowRun,
+  revision: ControllerRevision | undefined,
+): Promise<string[]> {
+  const read = revision && readSnapshot(revision, run);
+  if (!read?.ok) return [];
+  const { snapshot } = read;
+
+  async function ifChanged<T extends KubeObject & { readonly spec: unknown }>(
+    resource: ResourceType<T>,
+    { name, uid, generation, spec }: FrozenTemplate<T["spec"]>,
+    relevantPart: (spec: T["spec"]) => unknown,
+  ): Promise<string[]> {
+    // The definitions of a trial were never stored.
+    if (uid === "") return [];
+    const live = await client.of(resource).get({ name, namespace: run.metadata.namespace }).catch(ignoreUnreadable);
+    if (live === undefined || (live.metadata.uid === uid && live.metadata.generation === generation)) return [];
+    return jsonEqual(relevantPart(live.spec), relevantPart(spec)) ? [] : [`${resource.kind} ${name}`];
+  }
+
+  const frozenWorkflows = [snapshot.workflow, ...snapshot.workflows].filter((frozen) => frozen !== undefined);
+  const changed = await Promise.all([
+    ...frozenWorkflows.map((frozen) => ifChanged(workflows, frozen, executedPart)),
+    ...snapshot.actions.map((frozen) => ifChanged(actions, frozen, (spec) => spec)),
+  ]);
+  return changed.flat();
+}
+
+/** A user can retry a run whose Workflow was deleted, and needs no permission to read the Workflow. */
+function ignoreUnreadable(error: unknown): undefined {
+  if (isNotFound(error) || isForbidden(error)) return undefined;
+  throw error;
+}
+
+/** Leaves out what cannot affect a started run, such as a paused schedule, and the run's number, which only a snapshot has. */
+function executedPart(spec: WorkflowSpec): unknown {
+  const { on: _on, true: _alias, ...rest } = withRunNumbers(spec, "", 0);
+  const { inputs, outputs, artifactOutputs } = plainTriggers(spec);
+  return { ...rest, inputs, outputs, artifactOutputs: Object.fromEntries(artifactOutputs) };
+}
+
+/** Adds the notice to the description of a Retry or a Skip. */
+export function withChangeNotice(description: string, changedTemplates: readonly string[] = []): string {
+  if (changedTemplates.length === 0) return description;
+  const verb = changedTemplates.length === 1 ? "has" : "have";
+  return `${description}; ${listOf(changedTemplates)} ${verb} changed since the run started, but the run keeps its original version (start a new run to use the changes)`;
+}
