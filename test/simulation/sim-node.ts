@@ -84,7 +84,8 @@ export class SimNode {
   storeOf(clusterUid: string, claim: string): Store {
     const root = layout.claim(namespace, claim);
     const { random } = this.#world.faults.dice("reader of the store");
-    return createFilesystemStore({ files: this.#claim(root), owner: { clusterUid, namespace }, random });
+    const owner = { clusterUid, namespace };
+    return createFilesystemStore({ files: this.#claim(root), owner, random, volumeClaimName: claim });
   }
 
   /** Makes all claims unreadable and unwritable for the given time. */

@@ -1,3 +1,4 @@
+import { initialInputOf } from "#api/initial-input.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runUidOf } from "#stores/location.ts";
@@ -9,14 +10,17 @@ export class ExecutionLog {
   readonly #saw = new Map<string | undefined, string>();
   readonly #executions: string[] = [];
 
-  addScript({ metadata, spec }: Run, saw: string): void {
+  addScript({ metadata, spec }: Run, saw: string, code?: string): void {
     this.#saw.set(metadata.uid, saw);
-    const downloads = (spec.artifactInputs ?? []).map(({ path, ref }) => `${path}=${this.#saw.get(runUidOf(ref))}`);
-    this.#executions.push(describeExecution(saw, downloads));
+    const downloads = (spec.artifactInputs ?? [])
+      .filter(({ initial }) => !initial)
+      .map(({ path, ref }) => `${path}=${this.#saw.get(runUidOf(ref))}`);
+    this.#executions.push(describeExecution(saw, downloads, code));
   }
 
   addBatch({ spec }: Batch): void {
-    this.#executions.push(spec.env?.find(({ name }) => name === "SAW")?.value ?? "");
+    const saw = spec.env?.find(({ name }) => name === "SAW")?.value ?? "";
+    this.#executions.push(describeExecution(saw, initialInputOf(spec) ? ["source"] : []));
   }
 
   /** Returns the executions since the previous call. */

@@ -21,9 +21,17 @@ export interface AttemptOutcome {
 /** Independent statements, such as `attempt 1: job a` and `Succeeded`. */
 export type Facts = ReadonlyMap<string, string>;
 
-/** @param saw the script's name, and the values that it read, separated by commas */
-export const describeExecution = (saw: string, downloads: readonly string[]): string =>
-  [saw, ...downloads.toSorted().map((download) => `(${download})`)].join(",");
+/** The only file in a generated source. */
+export const sourceFile = "code";
+
+/**
+ * @param saw the script's name, and the values that it read, separated by commas
+ * @param code the content of {@link sourceFile} when the script started, if the file existed
+ */
+export function describeExecution(saw: string, downloads: readonly string[], code?: string): string {
+  const files = code === undefined ? downloads : [...downloads, `${sourceFile}=${code}`];
+  return [saw, ...files.toSorted().map((file) => `(${file})`)].join(",");
+}
 
 /** The manual does not specify which of several failures gives a run its reason, so only these reasons are compared. */
 const shutdownReasons = ["Stopped", "Terminated", "TimedOut"];

@@ -8,14 +8,16 @@ import { restoreRules } from "#test/simulation/rules/restores.ts";
 import { storeIn } from "#test/simulation/workloads/pools.ts";
 import { namespace, resourceOf } from "#test/simulation/world.ts";
 import { ExecutionLog } from "./executions.ts";
-import type { AttemptOutcome } from "./facts.ts";
+import { type AttemptOutcome, sourceFile } from "./facts.ts";
 import type { ProgramOptions } from "./generator/program.ts";
 import { play, type TestCluster } from "./play.ts";
 import type { Scenario } from "./scenario.ts";
+import { uploadSources } from "./sources.ts";
 
 export const simulatedOptions: ProgramOptions = {
   name: "flow",
   runtimes: ["bash"],
+  sources: true,
   approvers: true,
   valueFrom: true,
   replacesPods: true,
@@ -47,9 +49,14 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
   await calm.elapse(1000);
   const log = new ExecutionLog();
   world.addRules(restoreRules(world, world.report), {
-    start({ request, script }) {
+    start({ pod, request, script }) {
       const run = world.runOf(request.runUid);
-      if (run && !run.spec.mode?.task?.chunk) log.addScript(run, script.outputs.saw ?? "");
+      if (run === undefined || run.spec.mode?.task?.chunk) return;
+      const add = (code?: string) => log.addScript(run, script.outputs.saw ?? "", code);
+      pod.files.readFile(`${request.workingDir}/${sourceFile}`, 1024).then(
+        (bytes) => add(Buffer.from(bytes).toString()),
+        () => add(),
+      );
     },
     change({ type, resource, object }) {
       if (type === "ADDED" && resource === resourceOf(batches)) log.addBatch(object as unknown as Batch);
@@ -68,8 +75,9 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
     },
     takeExecutions: async () => log.take(),
   };
+  const uploaded = await uploadSources(scenario, calm.node.storeOf("cluster", "artifacts"));
   try {
-    return await play(cluster, simulatedOptions.name, scenario);
+    return await play(cluster, simulatedOptions.name, uploaded);
   } catch (error) {
     const [violation] = world.violations;
     if (violation === undefined) throw error;

@@ -19,6 +19,8 @@ export interface ProgramOptions {
   /** The name of the top-level Workflow, and the prefix of all other names. */
   readonly name: string;
   readonly runtimes: readonly string[];
+  /** Lets Workflows have a source, for tests that upload it. */
+  readonly sources?: boolean;
   /** Programs with the same prefix share concurrency groups. Defaults to `name`. */
   readonly groupPrefix?: string;
   /** Lets gates name their approvers, for tests that can act as those users. */

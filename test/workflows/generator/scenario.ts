@@ -5,6 +5,7 @@ import type { Attempt, Scenario, TimedAction } from "../scenario.ts";
 import { generateWithCleanup } from "./pipeline.ts";
 import type { Program, ProgramOptions } from "./program.ts";
 import { generateRetry, generateSkip } from "./retry.ts";
+import { addSources } from "./source.ts";
 import { addValueFrom } from "./value-from.ts";
 
 /** Generates a program and its users. The interpreter aims the actions at a running attempt, and the Retries at failed jobs. */
@@ -12,6 +13,7 @@ export function generateScenario(seed: number, options: ProgramOptions): Scenari
   const dice = new Dice(seed, "scenario");
   const program = generateWithCleanup(dice, new Dice(seed, "cleanup"), options);
   if (options.valueFrom) addValueFrom(new Dice(seed, "valueFrom"), program);
+  if (options.sources) addSources(new Dice(seed, "source"), program);
   const reviewDice = new Dice(seed, "review");
   const attempts: Attempt[] = [];
   const predict = (...more: Attempt[]) =>

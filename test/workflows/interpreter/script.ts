@@ -1,7 +1,7 @@
 import { matchesGlob } from "node:path";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { readScript } from "#test/simulation/script.ts";
-import { describeExecution } from "../facts.ts";
+import { describeExecution, sourceFile } from "../facts.ts";
 import { EvaluationError, render, tryEvaluate } from "./expressions.ts";
 import { type Result, type RunState, retryApplies, type StepScope } from "./state.ts";
 import { anyOf, backoffOf, type Task, timeoutOf } from "./timeline.ts";
@@ -22,10 +22,11 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
     yield time.latency();
     yield* moveIfReplaced(scope);
     if (isCancelled()) return { phase: "Cancelled" };
-    const { program, outputs, variables, artifacts } = readScript(text, env, { runUid: "", attempt });
+    const { program, outputs, variables, artifacts, files } = readScript(text, env, { runUid: "", attempt });
     Object.assign(workspace.variables, variables);
     const { saw = "" } = outputs;
-    executions.push(describeExecution(saw, downloads));
+    executions.push(describeExecution(saw, downloads, workspace.files[sourceFile]));
+    Object.assign(workspace.files, files);
     const hasExited = time.after(program.durationMs + time.drawLatency(0.3));
     yield anyOf(hasExited, time.after(timeoutOf(step)), isCancelled);
     // A script can still exit while the request to stop it is on its way.

@@ -120,6 +120,8 @@ export interface Workspace {
   /** The contents of `$KRUNTIME_ENV`. */
   readonly variables: Strings;
   readonly artifacts: Strings;
+  /** The contents of the files in the working directory, by path. */
+  readonly files: Strings;
   isPodStarting: boolean;
   /** Whether the job is on a Pod that has replaced the original Pods. */
   hasNewPod?: boolean;

@@ -3,6 +3,7 @@
 import type { JobBatch, JobSpec } from "#api/kinds/job.ts";
 import { failsAlways } from "#test/simulation/item-worker.ts";
 import { jsonEqual } from "#util/json.ts";
+import { describeExecution, sourceFile } from "../facts.ts";
 import { renderEnv } from "./env.ts";
 import { type Contexts, renderAll, type Strings, tryEvaluate } from "./expressions.ts";
 import { argumentsOf } from "./passed-artifacts.ts";
@@ -56,7 +57,12 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
   if (job.batch) return yield* runBatch(instance, job.batch, env);
   const kept = run.continuedJobs.get(instance.key);
   run.continuedJobs.delete(instance.key);
-  const workspace = kept?.workspace ?? { variables: {}, artifacts: {}, isPodStarting: job.isolation === "Pod" };
+  const workspace = kept?.workspace ?? {
+    variables: {},
+    artifacts: {},
+    files: initialFiles(run, job),
+    isPodStarting: job.isolation === "Pod",
+  };
   const hasTimedOut = run.time.timeout(timeoutOf(job));
   const scope = {
     run,
@@ -79,6 +85,14 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
     workspace,
     artifacts: workspace.artifacts,
   };
+}
+
+/** A job gets the source of its own Workflow, and never the source of a caller. */
+function initialFiles({ workflow, applied }: RunState, job: JobSpec): Strings {
+  const path = workflow.source?.path;
+  if (path === undefined || job.source === "none") return {};
+  applied.add("job: starts with the source");
+  return { [sourceFile]: path };
 }
 
 const createsChild = ({ run, job, key }: Instance): boolean =>
@@ -117,7 +131,7 @@ function* runCall(
   return { ...result, called, ...(isCancelled() && { phase: "Cancelled" }) };
 }
 
-function* runBatch({ run, key, isCancelled }: Instance, batch: JobBatch, env: Strings): Task<JobResult> {
+function* runBatch({ run, job, key, isCancelled }: Instance, batch: JobBatch, env: Strings): Task<JobResult> {
   const { itemsFrom: from, completions = 0 } = batch;
 
   // Every generated artifact with items has the same three.
@@ -126,7 +140,8 @@ function* runBatch({ run, key, isCancelled }: Instance, batch: JobBatch, env: St
     : (batch.items?.match(/\d+/g) ?? Array.from({ length: completions }, (_, index) => `${index}`));
   const isContinued = run.continuedBatches.delete(key);
   run.applied.add(isContinued ? "Retry: continues a Batch" : "job: runs a Batch");
-  if (!isContinued) run.executions.push(env.SAW ?? "");
+  const downloads = sourceFile in initialFiles(run, job) ? ["source"] : [];
+  if (!isContinued) run.executions.push(describeExecution(env.SAW ?? "", downloads));
   yield anyOf(isCancelled, run.time.latency(20));
   if (!canStartWork(run)() && run.time.drawHasItemsLeft()) {
     run.applied.add("job: a suspension holds its Batch");

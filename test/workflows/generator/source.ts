@@ -1,0 +1,27 @@
+import type { StepSpec } from "#api/kinds/job.ts";
+import type { Dice } from "#test/simulation/dice.ts";
+import { sourceFile } from "../facts.ts";
+import type { Program } from "./program.ts";
+
+/**
+ * Gives some Workflows a source, whose only file contains the `path`. Every script overwrites that file, so an execution shows
+ * whether the source was missing, belonged to another Workflow, was shared with another job, or arrived a second time.
+ */
+export function addSources(dice: Dice, program: Program): void {
+  if (!dice.chance(0.4)) return;
+  for (const [name, workflow] of Object.entries(program.workflows)) {
+    if (dice.chance(0.25)) continue;
+    workflow.source = { path: `source-of-${name}` };
+    for (const [id, job] of Object.entries(workflow.jobs)) {
+      if (job.uses === undefined && dice.chance(0.3)) job.source = dice.pick(["none", "files"] as const);
+      addEdits(id, job.steps);
+    }
+  }
+  for (const [name, action] of Object.entries(program.actions)) addEdits(name, action.steps);
+}
+
+function addEdits(owner: string, steps: readonly StepSpec[] = []): void {
+  for (const step of steps) {
+    if (step.run !== undefined) step.run += `\nsim file ${sourceFile} edited-by-${owner}/${step.id}`;
+  }
+}

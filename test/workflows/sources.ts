@@ -1,0 +1,20 @@
+import { tarGz } from "#runtime/artifacts/testing/archives.ts";
+import type { ArtifactStore } from "#stores/port.ts";
+import { only } from "#stores/streams.ts";
+import { sha256 } from "#util/hash.ts";
+import { sourceFile } from "./facts.ts";
+import type { Scenario } from "./scenario.ts";
+
+/** Replaces each generated `source.path` with an artifact, as krt does with a real folder. */
+export async function uploadSources(original: Scenario, store: ArtifactStore): Promise<Scenario> {
+  const scenario = structuredClone(original);
+  for (const workflow of Object.values(scenario.program.workflows)) {
+    const { path, ...settings } = workflow.source ?? {};
+    if (path === undefined) continue;
+    const archive = tarGz({ path: sourceFile, content: path });
+    const target = { runUid: `source_${sha256(path).slice(0, 48)}`, name: "content" };
+    const stored = await store.put(target, only(archive), { maxBytes: archive.length });
+    workflow.source = { ...settings, artifact: { name: "source", type: "Directory", driver: store.driver, ...stored } };
+  }
+  return scenario;
+}
