@@ -714,7 +714,7 @@ spec:
                 artifactInputs:
                   description: Artifacts to download before the program starts.
                   type: array
-                  maxItems: 1024
+                  maxItems: 1025
                   x-kubernetes-list-type: atomic
                   items:
                     type: object

@@ -15,7 +15,8 @@ export function stepCount(job: JobPlan): number {
   return stepsOf(job).reduce((sum, { work }) => sum + 1 + stepKind(work).steps(work).length, 0);
 }
 
-export const maxDownloads = boundOf(RunSpec.properties.artifactInputs);
+/** One input of the Run is reserved for the Workflow's source. */
+export const maxDownloads = boundOf(RunSpec.properties.artifactInputs) - 1;
 
 /** Leaves half of an object's 1.5 MiB for the script, the variables and the status of the Run. */
 const maxReferenceBytes = 768 * 1024;

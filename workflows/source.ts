@@ -45,7 +45,7 @@ export function jobSourceErrors(source: SourcePlan | undefined, job: JobPlan): F
     return [invalid(under(job.path, "source"), "the workflow has no source", advice)];
   }
   if (!receivesSource({ source }, job)) return [];
-  const message = "actions/checkout would delete the files of the Workflow's source";
+  const message = "actions/checkout would overwrite the files of the Workflow's source";
   const advice = "Remove the step, set with.path to another directory, or set `source: none` on the job.";
   return stepsOf(job)
     .filter(replacesWorkingDirectory)

@@ -252,7 +252,7 @@ export const RunSpec = Type.Object(
     mode: Type.Optional(Mode),
     workspace: Type.Optional(WorkspaceReference),
     artifactInputs: Type.Optional(
-      AtomicList(RunArtifactInput, { description: "Artifacts to download before the program starts.", maxItems: 1024 }),
+      AtomicList(RunArtifactInput, { description: "Artifacts to download before the program starts.", maxItems: 1025 }),
     ),
     affinity: Type.Optional(
       Type.Object(

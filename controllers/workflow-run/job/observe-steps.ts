@@ -8,7 +8,7 @@ import type { Observers } from "#machines/lib/observe.ts";
 import { hasStepToStart, isActive, noStepEnded } from "#machines/work/derive.ts";
 import { formatDuration } from "#util/duration.ts";
 import { checkStores, resolveArtifacts } from "#workflows/artifacts.ts";
-import { stepsOf } from "#workflows/plan.ts";
+import { gateOf, stepsOf } from "#workflows/plan.ts";
 import { stepCount } from "#workflows/run-size.ts";
 import { checkSourceStore } from "#workflows/source.ts";
 import { observeRefusal, observeTaken, type Requested } from "../children/observe.ts";
@@ -127,9 +127,9 @@ function missingPart(context: JobContext): StartError | undefined {
   if (!artifacts.ok) return { reason: artifacts.reason, message: artifacts.message };
   const ownerOf = (name: string) => storeOwner(context.runtimeOf(name));
   const consumer = ownerOf(runtime.value);
-  return (
-    checkSourceStore(context, consumer) ?? checkStores(job, consumer, plan.jobs, ownerOf, artifacts.inputs.values())
-  );
+  // Gates have no Runs, so they read no files.
+  const sourceError = stepsOf(job).every(gateOf) ? undefined : checkSourceStore(context, consumer);
+  return sourceError ?? checkStores(job, consumer, plan.jobs, ownerOf, artifacts.inputs.values());
 }
 
 function exceededBudget({ job, instance, runBudget }: JobContext): StartError | undefined {

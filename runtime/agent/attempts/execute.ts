@@ -1,6 +1,7 @@
 import { constants } from "node:os";
 import { posix } from "node:path";
 import { retentionDirectory } from "#api/artifact-retention.ts";
+import { initialInputOf } from "#api/initial-input.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { limitAmounts } from "#api/limits.ts";
 import { podContainers } from "#api/pod-layout.ts";
@@ -63,6 +64,8 @@ export function executeRequest(
       KRUNTIME_NAMESPACE: deps.self.namespace,
       ...(identity && { KRUNTIME_IDENTITY_DIR: layout.identity }),
       ...(deps.gracePeriodMs && { KRUNTIME_GRACE_PERIOD_MS: `${deps.gracePeriodMs}` }),
+      // The items of a Batch can start in other directories, and need this path to find the files.
+      ...(initialInputOf(run.spec) && { KRUNTIME_WORKSPACE: layout.workingDirectory }),
       HOME: layout.home,
       TMPDIR: layout.tmp,
       // Without PWD, a shell resolves the links in its directory.
