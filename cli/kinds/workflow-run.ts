@@ -15,6 +15,7 @@ import { readGateLines } from "../cluster/workflow-gates.ts";
 import { showWorkflowLogs } from "../cluster/workflow-logs.ts";
 import type { ExitCode } from "../exit-codes.ts";
 import { describeObject, section, table } from "../output/describe.ts";
+import { sourceLines } from "../output/source-lines.ts";
 import type { VerbFlags } from "./types.ts";
 
 export const logs = (
@@ -61,13 +62,15 @@ function actionLines({ status }: WorkflowRun): string[] {
   return table(["TIME", "ATTEMPT", "ACTION", "USER", "DETAILS"], rows);
 }
 
-/** Returns the tree of a run's jobs, followed by its waiting gates and its failures. */
+/** Returns the tree of a run's jobs, followed by its sources, its waiting gates and its failures. */
 export async function treeLines(run: WorkflowRun, { expand }: VerbFlags, cluster: ClusterContext): Promise<string[]> {
   const { env } = cluster;
   const order = await orderOf(run, cluster);
   const used = await readUsedRuns(run, cluster);
   const options = { now: env.clock.now(), color: env.out.color, used, ...(order && { order }) };
   const lines = renderTree(run, { ...options, foldMatrices: expand !== true });
+  const sources = sourceLines(run);
+  if (sources.length > 0) lines.push("", ...sources);
   for (const read of [readGateLines, readFailureLines]) {
     const paragraph = await read({ run, used }, cluster);
     if (paragraph.length > 0) lines.push("", ...paragraph);
