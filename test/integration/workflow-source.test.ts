@@ -1,0 +1,158 @@
+/** Real jobs start with the source of their Workflow. The generated workflows in test/workflows also cover moves. */
+
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { isArchived } from "#api/archive-state.ts";
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import { apiVersion } from "#api/labels.ts";
+import { actions, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import { systemClock } from "#kube/system.ts";
+import { uploadThroughApi } from "#sdk/source/upload.ts";
+import { packSources } from "#sdk/workflows/local-sources.ts";
+import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { krtHere } from "./support/krt-in-process.ts";
+
+const timeout = 180_000;
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await TestCluster.start({ storage: "sqlite" });
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(runtimes, bashRuntime({ isolatedPods: { max: 1 } }));
+  await cluster.ready("bash", 1);
+}, timeout);
+afterAll(() => cluster?.stop());
+
+const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, ["workflow", ...args]);
+const job = (...steps: StepSpec[]): JobSpec => ({ "runs-on": "bash", steps });
+const finds = (version: string): StepSpec => ({ run: `./bin/check ${version}` });
+const edits: StepSpec = { run: "echo edited > version" };
+const findsNothing: StepSpec = { run: 'test -z "$(ls -A)"' };
+
+/** Deploys a project whose program `bin/check` compares its argument with the file `version`. Returns the Workflow's file. */
+async function deploy(name: string, version: string, jobs: Record<string, JobSpec>): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), "source-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const object = { apiVersion, kind: "Workflow", metadata: { name, namespace }, spec: { source: { path: "." }, jobs } };
+  const file = join(folder, "workflow.yaml");
+  await writeFile(file, JSON.stringify(object));
+  await writeFile(join(folder, "version"), version);
+  await mkdir(join(folder, "bin"));
+  await writeFile(join(folder, "bin/check"), '#!/bin/sh\ntest "$(cat version)" = "$1"\n', { mode: 0o755 });
+
+  const { client } = cluster;
+  const upload = (runtime: string) => uploadThroughApi({ client, namespace, clock: systemClock }, runtime);
+  const sources = await packSources([{ object, file }]);
+  const workflow = await sources.upload(object, { client, namespace, upload });
+  const api = client.of(workflows);
+  const stored = await orNothing(api.get({ name, namespace }));
+  if (stored !== undefined) await api.delete(stored.metadata);
+  await api.create(workflow);
+  return file;
+}
+
+const start = (name: string) =>
+  cluster.create(workflowRuns, { metadata: { name, namespace }, spec: { workflowRef: { name } } });
+
+/** Waits for an attempt to end, and returns the messages of the jobs that did not succeed. */
+async function failures(name: string, attempt = 1): Promise<Record<string, string | undefined>> {
+  const run = await cluster.until(
+    workflowRuns,
+    name,
+    ({ status }) => hasEnded(status?.phase) && status?.attempt === attempt,
+    timeout,
+  );
+  const failed = Object.entries(run.status?.jobs ?? {}).filter(([, { phase }]) => phase !== "Succeeded");
+  return Object.fromEntries(failed.map(([id, { reason, message }]) => [id, `${reason}: ${message}`]));
+}
+
+test("every kind of job gets a private copy once, whatever its first step is", { timeout }, async () => {
+  await cluster.create(actions, { metadata: { name: "edit", namespace }, spec: { steps: [finds("v1"), edits] } });
+  await cluster.create(workflows, { metadata: { name: "plain", namespace }, spec: { jobs: { a: job(findsNothing) } } });
+  const retry = { attempts: 2, backoff: "10ms" };
+  const download = {
+    run: "cmp version copy/version",
+    artifacts: [{ from: "jobs.builtIn.artifacts.copy", path: "copy" }],
+  };
+  const file = await deploy("kinds", "v1", {
+    skipped: job({ if: "false", run: "false" }, finds("v1")),
+    gate: job({ suspend: { duration: "1s" } }, finds("v1")),
+    action: job({ uses: "edit" }, finds("edited")),
+    builtIn: job({ uses: "actions/upload-artifact@v4", with: { name: "copy", path: "version" } }, finds("v1")),
+    download: { ...job(download), needs: "builtIn" },
+    matrix: { ...job(finds("v1"), edits), strategy: { matrix: { n: [1, 2] }, "max-parallel": 1 } },
+    isolated: { ...job(finds("v1"), edits, finds("edited")), isolation: "Pod" },
+    stepRetry: job({ retry, run: "./bin/check edited || { echo edited > version; false; }" }),
+    jobRetry: { ...job(finds("v1"), edits, { run: "test ${{ job.attempt }} = 2" }), retry },
+    files: { ...job(finds("v1")), source: "files" },
+    none: { ...job(findsNothing), source: "none" },
+    call: { uses: "plain" },
+    batch: { "runs-on": "bash", batch: { items: "v1", run: './bin/check "$1"' } },
+    itemFiles: { "runs-on": "bash", batch: { items: "a", artifacts: true, run: 'cp "$KRUNTIME_WORKSPACE/version" .' } },
+  });
+  await start("kinds");
+  expect(await failures("kinds")).toEqual({});
+  expect(await krt("lint", file)).toMatchObject({ code: 0 });
+});
+
+test("a run keeps its sources through a deployment and through Retries, also from the archive", {
+  timeout,
+}, async () => {
+  const inner = { a: job(finds("inner1")) };
+  const jobs = {
+    ask: job({ suspend: {} }),
+    call: { needs: "ask", uses: "inner" },
+    work: { ...job(finds("v1"), edits, { run: "test ${{ run.attempt }} != 1" }, finds("edited")), needs: "ask" },
+    last: { ...job(finds("v1"), { run: "test ${{ run.attempt }} = 3" }), needs: "work" },
+  };
+  await deploy("inner", "inner1", inner);
+  await deploy("kept", "v1", jobs);
+  await start("kept");
+  await cluster.until(workflowRuns, "kept", ({ status }) => status?.jobs?.ask?.phase === "Suspended");
+  expect((await krt("get", "kept")).out).toMatch(
+    /^Source: uploaded folder sha256:\w{12} .*\nSource of Workflow inner: /m,
+  );
+  await deploy("inner", "inner2", inner);
+  await deploy("kept", "v2", jobs);
+  await krt("resume", "kept");
+  expect(Object.keys(await failures("kept")).sort()).toEqual(["last", "work"]);
+  expect((await krt("exec", "kept", "--", "cat", "version")).out).toBe("edited\n");
+
+  const notice = "Workflow kept and Workflow inner have changed since the run started";
+  expect((await krt("retry", "kept", "--from-failed-step")).out).toContain(notice);
+  expect(Object.keys(await failures("kept", 2))).toEqual(["last"]);
+
+  const api = cluster.client.of(workflowRuns);
+  const { metadata } = await cluster.until(workflowRuns, "kept", isArchived, timeout);
+  await api.delete(metadata);
+  await expect.poll(() => orNothing(api.get(metadata)), { timeout }).toBeUndefined();
+  expect((await krt("retry", "kept", "--dry-run")).out).toContain(notice);
+  expect((await krt("retry", "kept")).out).toContain(notice);
+  expect(await failures("kept", 3)).toEqual({});
+});
+
+test("a job fails before its first step if its Runtime cannot read the source", { timeout }, async () => {
+  const { artifactStore: _, ...spec } = bashRuntime({ replicas: 0 }).spec;
+  const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "other" } } as const;
+  await cluster.create(runtimes, { metadata: { name: "bare", namespace }, spec });
+  await cluster.create(runtimes, bashRuntime({ replicas: 0, artifactStore }, "other"));
+  // With an expression, the upload cannot detect the problem in advance.
+  await deploy("stores", "v1", {
+    same: job(finds("v1")),
+    bare: { ...job(finds("v1")), "runs-on": "${{ 'bare' }}" },
+    other: { "runs-on": "${{ 'other' }}", batch: { items: "a", run: "true" } },
+    gate: { ...job({ suspend: { duration: "1s" } }), "runs-on": "${{ 'bare' }}" },
+  });
+  await start("stores");
+  expect(await failures("stores")).toEqual({
+    bare: expect.stringMatching(/^ArtifactStoreMismatch: .*Runtime "bare" has no artifactStore.*source: none/),
+    other: expect.stringMatching(
+      /^ArtifactStoreMismatch: .*in claim artifacts, while Runtime "other" uses claim other/,
+    ),
+  });
+});
