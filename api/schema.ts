@@ -79,7 +79,7 @@ export const patterns = {
   label: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$",
   relativePath: `^${segment}(/${segment})*$`,
   workingPath: `^(\\./)*${segment}(/${segment})*$`,
-  inputPath: `^(\\.|(\\./)*${segment}(/${segment})*)$`,
+  inputPath: `^(\\./)*${segment}(/${segment})*$|^\\.$`,
   dataKey: "^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$",
 } as const;
 

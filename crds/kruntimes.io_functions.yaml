@@ -867,7 +867,7 @@ spec:
                               path:
                                 description: Destination path of the artifact, relative to the working directory.
                                 type: string
-                                pattern: ^(\.|(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*)$
+                                pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$|^\.$
                                 minLength: 1
                                 maxLength: 4096
                               initial:
