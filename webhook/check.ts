@@ -27,10 +27,15 @@ export interface ReviewDeps {
 /** An admission rule that needs the requester, other objects or the workflow compiler. */
 export type Check<T extends KubeObject> = (request: Review<T>, deps: ReviewDeps) => Promise<Verdict>;
 
-/** Runs checks concurrently on a new object. A denial hides the other errors, which could reveal objects to the requester. */
+/** Runs checks only on a new object. */
 export function onCreate<T extends KubeObject>(...checks: readonly Check<T>[]): Check<T> {
+  const check = allOf(...checks);
+  return async (request, deps) => (request.operation === "UPDATE" ? admitted : check(request, deps));
+}
+
+/** Runs checks concurrently. A denial hides the other errors, which could reveal objects to the requester. */
+export function allOf<T extends KubeObject>(...checks: readonly Check<T>[]): Check<T> {
   return async (request, deps) => {
-    if (request.operation === "UPDATE") return admitted;
     const verdicts = await Promise.all(checks.map((check) => check(request, deps)));
     const errors = verdicts.flatMap((verdict) => (verdict.kind === "invalid" ? verdict.errors : []));
     const warnings = verdicts.flatMap((verdict) => (verdict.kind === "admitted" ? verdict.warnings : []));

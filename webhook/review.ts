@@ -3,7 +3,7 @@
 import type { Kind } from "#api/crd/kinds.ts";
 import { validateCreate, validateUpdate } from "#api/validation/index.ts";
 import { checkBatch, checkChunkOwner } from "./batch.ts";
-import { type Check, onCreate, type Review, type ReviewDeps } from "./check.ts";
+import { allOf, type Check, onCreate, type Review, type ReviewDeps } from "./check.ts";
 import { checkDedicatedWorkspace } from "./dedicated-workspace.ts";
 import { checkFunction, checkNameClash, checkReplicaOwner } from "./function.ts";
 import { checkRetryArtifacts, checkRunArtifacts } from "./input-artifacts.ts";
@@ -11,6 +11,7 @@ import { checkRestored } from "./restored.ts";
 import { checkRuntime } from "./run-runtime.ts";
 import { checkRestore, checkSave } from "./saved-workspace.ts";
 import { checkSnapshot } from "./session-snapshot.ts";
+import { checkSubmittedSources, checkWorkflowSource } from "./source-reference.ts";
 import { checkStoreChange } from "./store-change.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 import { checkWorkflowAction } from "./workflow-action.ts";
@@ -26,9 +27,9 @@ const checks: Partial<Record<Kind, Check<never>>> = {
   Batch: onCreate(checkBatch),
   PersistentWorkspace: (request: Review<never>, deps) =>
     (request.operation === "UPDATE" ? checkSave : onCreate(checkDedicatedWorkspace, checkRestore))(request, deps),
-  Workflow: checkWorkflow,
+  Workflow: allOf(checkWorkflowSource, checkWorkflow),
   Action: checkAction,
-  WorkflowRun: onCreate(checkRunArtifacts, checkWorkflowRun),
+  WorkflowRun: onCreate(checkRunArtifacts, checkSubmittedSources, checkWorkflowRun),
   WorkflowAction: onCreate(checkRetryArtifacts, checkWorkflowAction),
 };
 

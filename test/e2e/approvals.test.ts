@@ -4,6 +4,7 @@ import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { installPlatform, release } from "#test/cluster/platform.ts";
 import { adminClient, apply, kubectl, testNamespace } from "#test/cluster/support.ts";
 import { createTeam, otherServer } from "#test/cluster/team.ts";
+import { withPlaceholderSource } from "#workflows/source.ts";
 
 beforeAll(() => installPlatform());
 
@@ -76,9 +77,30 @@ test("an artifact input requires permission to create Runs, even if the webhook 
   await admin.of(workflowRuns).create(run);
 });
 
+test("a source requires permission to create Runs, even if the webhook does not respond", async () => {
+  await using namespace = await testNamespace("sources");
+  const team = await createTeam(namespace.name);
+  const metadata = { name: "code", namespace: namespace.name };
+  const jobs = { job: { "runs-on": "bash", steps: [{ suspend: {} }] } };
+  const spec = withPlaceholderSource({ source: { path: "." }, jobs });
+  const trial = { workflowRef: { name: "code" }, trial: { workflows: { code: spec } } };
+  const requests = {
+    "workflow-sources.kruntimes.io": () => team.as("cy").of(workflows).create({ metadata, spec }),
+    "submitted-sources.kruntimes.io": () => team.as("ann").of(workflowRuns).create({ metadata, spec: trial }),
+  };
+  for (const [rule, request] of Object.entries(requests)) {
+    await expect(request()).rejects.toThrow("requires permission to create runs");
+    await addUnavailableCopy(rule, namespace.name);
+    await expect.poll(() => request().catch(String), { timeout: 30_000 }).toContain(`failed calling webhook "${rule}"`);
+  }
+  await team.submit("without-source");
+  await adminClient().of(workflows).create({ metadata, spec });
+});
+
 /** Other tests need the webhook, so this copies one of its installed rules for one namespace, with a Service that does not exist. */
 async function addUnavailableCopy(rule: string, namespace: string): Promise<void> {
   const kind = "ValidatingWebhookConfiguration";
+  const copy = `${namespace}.${rule}`;
   const installed: { apiVersion: string; webhooks: { name: string }[] } = JSON.parse(
     await kubectl(["get", kind, release, "-o", "json"]),
   );
@@ -88,9 +110,9 @@ async function addUnavailableCopy(rule: string, namespace: string): Promise<void
     namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } },
   };
   await apply(
-    JSON.stringify({ apiVersion: installed.apiVersion, kind, metadata: { name: namespace }, webhooks: [webhook] }),
+    JSON.stringify({ apiVersion: installed.apiVersion, kind, metadata: { name: copy }, webhooks: [webhook] }),
   );
-  onTestFinished(async () => void (await kubectl(["delete", kind, namespace])));
+  onTestFinished(async () => void (await kubectl(["delete", kind, copy])));
 }
 
 test("a gate with an empty approvers key is rejected, however kubectl sends it", async () => {

@@ -170,6 +170,7 @@ test("an agent has permissions only in its namespace, and cannot access Secrets 
       "controllerrevisions.apps [get]",
       "functions.kruntimes.io [list]",
       "batches.kruntimes.io [list]",
+      "workflows.kruntimes.io [list]",
       "runtimes.kruntimes.io [get]",
       "persistentworkspaces.kruntimes.io [get list watch patch act-as-agent]",
       "runs.kruntimes.io/status [update]",

@@ -76,6 +76,7 @@ const components: Record<string, Component> = {
       "get archivedruns.archive.kruntimes.io": "the same",
       "get controllerrevisions.apps": "the artifacts of large runs (large-runs.test.ts)",
       "list functions.kruntimes.io": "which uploads are still referenced",
+      "list workflows.kruntimes.io": "which sources are still referenced",
       "list batches.kruntimes.io": "which results are still referenced",
       "get sessionsnapshots.kruntimes.io": "to start a session from a snapshot",
       "list sessionsnapshots.kruntimes.io": "which stored snapshots are still referenced",

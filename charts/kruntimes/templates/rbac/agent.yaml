@@ -14,13 +14,13 @@ rules:
   - apiGroups: [kruntimes.io]
     resources: [workflowruns, sessionsnapshots]
     verbs: [get, list]
-  # A large WorkflowRun keeps its references to artifacts in ControllerRevisions.
+  # A large WorkflowRun keeps its references to artifacts in ControllerRevisions. Snapshots refer to sources.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get]
-  # To check which uploads and results are still referenced.
+  # To check which uploads, sources and results are still referenced.
   - apiGroups: [kruntimes.io]
-    resources: [functions, batches]
+    resources: [functions, batches, workflows]
     verbs: [list]
   {{- if (.Values.archive).secretName }}
   # To check which logs and artifacts the archived runs still need.

@@ -60,6 +60,10 @@ webhooks:
 {{- /* An input that is a map is an artifact reference, which requires permission to create Runs. */}}
 {{- $hasArtifact := "has(%[1]s) && %[1]s.exists(name, type(%[1]s[name]) == map)" }}
 {{- $passesArtifact := printf "(%s) || (has(object.spec.retry) && %s)" (printf $hasArtifact "object.spec.inputs") (printf $hasArtifact "object.spec.retry.inputs") }}
+{{- /* The source of a Workflow is also an artifact reference. */}}
+{{- $setsSource := "object.spec.?source.?artifact.hasValue() && (request.operation == 'CREATE' || object.spec.?source.?artifact != oldObject.spec.?source.?artifact)" }}
+{{- $hasSource := "has(%[1]s) && has(%[1]s.workflows) && %[1]s.workflows.exists(name, has(%[1]s.workflows[name].source))" }}
+{{- $submitsSource := printf "(%s) || (%s)" (printf $hasSource "object.spec.trial") (printf $hasSource "object.spec.github") }}
 {{- $cannotRead := dict "name" "cannot-read-artifacts" "expression" "!authorizer.group('kruntimes.io').resource('runs').namespace(request.namespace).check('create').allowed()" }}
 {{- $webhooks = concat $webhooks (list
   (dict "name" "schedules.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows")
@@ -72,10 +76,14 @@ webhooks:
     "matchConditions" (list (dict "name" "is-skip" "expression" "object.spec.action == 'Skip'") $cannotRun))
   (dict "name" "artifact-inputs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "workflowruns" "workflowactions")
     "matchConditions" (list (dict "name" "passes-an-artifact" "expression" $passesArtifact) $cannotRead))
+  (dict "name" "workflow-sources.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows")
+    "matchConditions" (list (dict "name" "sets-a-source" "expression" $setsSource) $cannotRead))
+  (dict "name" "submitted-sources.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "workflowruns")
+    "matchConditions" (list (dict "name" "submits-a-source" "expression" $submitsSource) $cannotRead))
   (dict "name" "saved-workspaces.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "persistentworkspaces")
     "matchConditions" (list (dict "name" "saves-or-restores" "expression" "request.operation == 'CREATE' ? has(object.spec.restoreFrom) : object.spec.?save != oldObject.spec.?save")))
   (dict "name" "inline-jobs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "UPDATE") "resources" (list "workflowruns")
-    "matchConditions" (list (dict "name" "jobs-changed" "expression" "object.spec.?jobs != oldObject.spec.?jobs")))
+    "matchConditions" (list (dict "name" "jobs-changed" "expression" "object.spec.?jobs != oldObject.spec.?jobs || object.spec.?trial != oldObject.spec.?trial || object.spec.?github != oldObject.spec.?github")))
   (dict "name" "workflows.kruntimes.io" "failurePolicy" "Ignore" "operations" (list "CREATE" "UPDATE")
     "resources" $resources.revalidated "matchConditions" (list $changed))) }}
 {{- range $webhooks }}
