@@ -11,6 +11,7 @@ import type { RunSpec } from "./kinds/run.ts";
 import type { KubeObject } from "./meta.ts";
 import * as resources from "./resources.ts";
 import { isTerminal } from "./runs.ts";
+import { submittedSources } from "./source-references.ts";
 import { pendingRestore } from "./workspace-save.ts";
 
 /** A column of `kubectl get`. Columns with priority 1 appear only with `-o wide`. */
@@ -294,7 +295,7 @@ const workflow = defineKind({
   admission: "revalidated",
   gatewayVerbs: ["get"],
   inConsole: true,
-  storedReferences: "none",
+  storedReferences: ({ spec }) => ({ artifacts: [spec.source?.artifact] }),
 });
 
 const action = defineKind({
@@ -353,6 +354,8 @@ const workflowRun = defineKind({
   storedReferences: ({ spec, status }) => ({
     // The run's artifact outputs are among the artifacts of its jobs.
     artifacts: [
+      ...submittedSources(spec).map(({ ref }) => ref),
+      ...(status?.sources ?? []).map(({ artifact }) => artifact),
       ...[spec.inputs, status?.inputs].flatMap(inputArtifacts).map(([, ref]) => ref),
       ...Object.values(status?.jobs ?? {}).flatMap((job) => Object.values(job.artifacts ?? {})),
     ],

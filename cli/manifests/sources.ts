@@ -2,6 +2,8 @@
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import type { Environment } from "../environment.ts";
+import { CliError } from "../errors.ts";
+import { exitCodes } from "../exit-codes.ts";
 import type { Manifest } from "./manifest.ts";
 import { member } from "./members.ts";
 import { ManifestError } from "./problem.ts";
@@ -35,6 +37,7 @@ export async function readSources(
         const object = await sources.upload(manifest.object, { client, namespace, upload, report, signal });
         return { ...manifest, object };
       } catch (error) {
+        if (signal.aborted) throw new CliError("interrupted", { cause: error, exitCode: exitCodes.interrupted });
         throw error instanceof StatusError && error.code === 409 ? atSourcePath(manifest, error) : error;
       }
     },

@@ -4,6 +4,7 @@ import { lifetimeOf } from "#api/artifact-expiry.ts";
 import { kindRecords } from "#api/kind-records.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { snapshotSources } from "#api/source-references.ts";
 import { isTrial } from "#api/trials.ts";
 import { ownArtifacts } from "#stores/artifact-claims.ts";
 import { runUidOf } from "#stores/location.ts";
@@ -58,11 +59,14 @@ export const membersOf = ({ workflowRun, calledRuns, runs, batches }: ArchiveRec
 ];
 
 /** Returns the store entries that the sweep must keep. Workflows refer to uploads by location, like any artifact. */
-export const entriesOf = (record: ArchiveRecord): string[] =>
-  membersOf(record).flatMap(({ kind: { storedReferences }, object }) => {
+export function entriesOf(record: ArchiveRecord): string[] {
+  const sources = snapshotSources(record.snapshot?.data).flatMap((ref) => runUidOf(ref) ?? []);
+  const ofMembers = membersOf(record).flatMap(({ kind: { storedReferences }, object }) => {
     const { entry, artifacts = [] } = storedReferences === "none" ? {} : storedReferences(object);
     return [entry, ...artifacts.map((ref) => ref && runUidOf(ref))].filter((each) => each !== undefined);
   });
+  return [...sources, ...ofMembers];
+}
 
 /** Returns the store entries that have artifacts which expire, or which a user has deleted. */
 export function expiringEntriesOf(record: ArchiveRecord): string[] {

@@ -1,10 +1,17 @@
 import { maxReviewedEntries, type ReferenceReview, referenceReviewsPath } from "#api/archive-references.ts";
+import { callerOf } from "#api/artifact-expiry.ts";
 import { type KindRecord, kindRecords, type StoredReferences } from "#api/kind-records.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { snapshotName } from "#api/names.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { isRestored } from "#api/restored.ts";
+import { snapshotSources } from "#api/source-references.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { loadJobDetails } from "#kube/job-details.ts";
+import { orNothing } from "#kube/or-nothing.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
 import { isSourceEntry, runUidOf } from "#stores/location.ts";
@@ -46,7 +53,7 @@ export const scanOrder: readonly KindRecord[] = [workflowruns, runs, workflowrun
 export async function sweepArtifacts(deps: SweepDeps, minAgeMs: number, signal: AbortSignal): Promise<number> {
   async function* oldEntries(): AsyncGenerator<string> {
     for await (const { runUid, modifiedAt } of deps.store.list()) {
-      if (!isSourceEntry(runUid) && deps.clock.now() - modifiedAt >= minAgeMs) yield runUid;
+      if (deps.clock.now() - modifiedAt >= minAgeMs) yield runUid;
     }
   }
   let removed = 0;
@@ -63,18 +70,14 @@ async function removeUnreferenced(
   minAgeMs: number,
   signal: AbortSignal,
 ): Promise<number> {
-  const { clock, logger, store } = deps;
+  const { logger, store } = deps;
   for (const kind of scanOrder) await keepReferenced(deps, kind, entries, signal);
+  // A source passes from a Workflow to its runs, so the runs must be read after the Workflows.
+  if (entries.values().some(isSourceEntry)) await keepSourcesOfSnapshots(deps, entries, signal);
   // Ask again, because a run may have been archived and removed from the cluster since the first answer.
   const unclaimed = new Set(await Array.fromAsync(notInArchive(deps, entries, signal)));
-  if ([...unclaimed].some(isUploadEntry)) {
-    // A client may have reused an upload during the scan.
-    for await (const { runUid, modifiedAt } of store.list()) {
-      if (isUploadEntry(runUid) && clock.now() - modifiedAt < minAgeMs) unclaimed.delete(runUid);
-    }
-  }
   let removed = 0;
-  for (const runUid of unclaimed) {
+  for await (const runUid of notReused(deps, unclaimed, minAgeMs)) {
     signal.throwIfAborted();
     try {
       await store.delete(runUid);
@@ -84,6 +87,61 @@ async function removeUnreferenced(
     }
   }
   return removed;
+}
+
+/** A client may have reused an upload or a source during the scan, so its age is checked again just before its removal. */
+async function* notReused(
+  { clock, store }: SweepDeps,
+  entries: ReadonlySet<string>,
+  minAgeMs: number,
+): AsyncGenerator<string> {
+  const reusable = new Set(entries.values().filter((entry) => isUploadEntry(entry) || isSourceEntry(entry)));
+  if (reusable.size > 0) {
+    for await (const { runUid, modifiedAt } of store.list()) {
+      if (reusable.has(runUid) && clock.now() - modifiedAt >= minAgeMs) yield runUid;
+    }
+  }
+  yield* entries.difference(reusable);
+}
+
+/**
+ * Removes from `unclaimed` the sources in the snapshots of runs. `status.sources` is not sufficient, because a run gets
+ * it only when it starts, and loses it in a rollback to 0.3.0.
+ */
+async function keepSourcesOfSnapshots(
+  { client, logger, namespace }: SweepDeps,
+  unclaimed: Set<string>,
+  signal: AbortSignal,
+): Promise<void> {
+  const keep = (refs: readonly Pick<ArtifactRef, "location">[]) => {
+    for (const ref of refs) unclaimed.delete(runUidOf(ref) ?? "");
+  };
+  for await (const run of pages(createSummaryClient(client.transport), workflowRuns, { namespace, signal })) {
+    const { metadata, status } = run;
+    if (status?.sources !== undefined) {
+      keep(status.sources.map(({ artifact }) => artifact));
+      continue;
+    }
+    if (!snapshotsWorkflows(run)) continue;
+    const name = snapshotName(metadata.name, metadata.uid);
+    const snapshot = await orNothing(client.of(controllerRevisions).get({ name, namespace }, signal));
+    if (snapshot === undefined && (status?.phase ?? "Pending") === "Pending") {
+      // The controller may have read any earlier version of a Workflow, and be about to store it.
+      logger.info("keeping all sources until the next sweep, because a run is starting", {
+        workflowRun: metadata.name,
+      });
+      for (const entry of unclaimed) if (isSourceEntry(entry)) unclaimed.delete(entry);
+      return;
+    }
+    keep(snapshotSources(snapshot?.data));
+  }
+}
+
+/** A called run shares the snapshot of its top-level run, and a run from a backup never starts. */
+function snapshotsWorkflows(run: WorkflowRun): boolean {
+  if (callerOf(run) !== undefined || isRestored(run)) return false;
+  const { workflowRef, jobs = {} } = run.spec;
+  return workflowRef !== undefined || Object.values(jobs).some(({ uses }) => uses !== undefined);
 }
 
 type Entries = AsyncIterable<string> | Iterable<string>;

@@ -98,7 +98,7 @@ async function maySweep(deps: SweeperDeps, signal: AbortSignal): Promise<boolean
     deps.logger.info("not sweeping artifacts, because the Runtime that created this Pod does not exist");
     return false;
   }
-  // A restore can create a Runtime before the Functions and snapshots that refer to its store.
+  // A restore can create a Runtime before the Functions, Workflows and snapshots that refer to its store.
   const ageMs = clock.now() - (parseTime(live.metadata.creationTimestamp) ?? 0);
   return !live.metadata.labels?.[labels.restoreName] || ageMs >= intervalMs;
 }

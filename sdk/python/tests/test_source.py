@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from kruntimes.code import read_code
-from kruntimes.source import SourceFolderError, async_source_of, pack_folder, source_of
+from kruntimes.source import SourceFolderError, async_source_of, pack_folder, read_artifact, source_of
 
 
 def write(root: Path, *paths: str, text: str = "") -> Path:
@@ -81,3 +81,12 @@ def test_the_handler_of_a_django_project_is_found_or_named_with_a_colon(tmp_path
     write(tmp_path, "manage.py", "shop/wsgi.py", "shop/asgi.py")
     assert read_code(tmp_path, "handle", None, None, None).handler == "shop.wsgi.handle"
     assert read_code(tmp_path, "shop.asgi:application", None, None, None).handler == "shop.asgi.application"
+
+
+def test_uploads_leave_out_secrets_and_report_it(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
+    write(tmp_path, "main.py", ".ruff_cache/a")
+    archive, _ = read_artifact(tmp_path)
+    assert caplog.text == ""
+    write(tmp_path, ".secrets", "env/conda-meta/history")
+    assert read_artifact(tmp_path)[0] == archive
+    assert ".secrets (may contain secrets); env (virtual environment)" in caplog.text
