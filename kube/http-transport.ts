@@ -177,7 +177,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
         throw error;
       }
       const { statusCode } = response;
-      for (const text of warningsIn(response.headers.warning)) options.onWarning?.(text);
+      if (!request.ignoreWarnings) for (const text of warningsIn(response.headers.warning)) options.onWarning?.(text);
       if (statusCode >= 200 && statusCode < 300) return response;
 
       const header = response.headers["retry-after"];

@@ -21,6 +21,8 @@ export interface ApiRequest {
   readonly timeoutMs?: number;
   /** For a stream: how long to buffer high-volume data, in milliseconds. Small amounts are never delayed. Default: no buffering. */
   readonly gatherMs?: number;
+  /** Whether to discard the warnings in the response. */
+  readonly ignoreWarnings?: boolean;
   /** Called with the size of the response body in bytes. In-process transports do not call it. */
   readonly onBytes?: (bytes: number) => void;
   /** Parses the JSON of a successful response, instead of `JSON.parse`. It does not apply to streams. */

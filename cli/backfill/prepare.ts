@@ -1,4 +1,5 @@
 /** Reads and checks everything that a backfill needs before it starts a run. */
+
 import { archiveSelector } from "#api/archive-api.ts";
 import { findCondition } from "#api/conditions.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
@@ -6,6 +7,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { isIgnoredAfterRestore } from "#api/restored.ts";
+import { isTrial } from "#api/trials.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { listArchived } from "#kube/archive-client.ts";
 import { createSummaryClient, listAll } from "#kube/client.ts";
@@ -84,12 +86,18 @@ export async function findRuns(
     labelSelector: `!${labels.workflowRunUID}`,
   });
   const live = items.filter(
-    (run) => run.spec.workflowRef?.name === workflow && (hasEnded(run.status?.phase) || !isIgnoredAfterRestore(run)),
+    (run) =>
+      run.spec.workflowRef?.name === workflow &&
+      !isTrial(run) &&
+      (hasEnded(run.status?.phase) || !isIgnoredAfterRestore(run)),
   );
   try {
     const fieldSelector = archiveSelector({ workflow, since: new Date(Math.max(0, firstTime - maxSkewMs)) });
     const archived = await listArchived(client, { namespace, fieldSelector, limit: Infinity });
-    return { runs: [...live, ...archived.items], searched: "the cluster and the archive" };
+    return {
+      runs: [...live, ...archived.items.filter((run) => !isTrial(run))],
+      searched: "the cluster and the archive",
+    };
   } catch (error) {
     if (isNotFound(error)) return { runs: live, searched: "the cluster, which has no archive" };
     if (isForbidden(error)) return { runs: live, searched: "only the cluster, because you may not read an archive" };

@@ -114,12 +114,12 @@ export async function orderOf(
   { client, namespace }: ClusterContext,
 ): Promise<readonly string[] | undefined> {
   const { jobOrder } = await import("#workflows/plain/jobs.ts");
-  const { submittedSpec } = await import("#workflows/submitted.ts");
+  const { submittedWorkflow } = await import("#sdk/workflows/submitted-workflow.ts");
   const { jobs, workflowRef } = run.spec;
   const read = async (): Promise<Record<string, JobSpec> | undefined> => {
     if (jobs !== undefined || workflowRef === undefined) return jobs;
     const { name } = workflowRef;
-    return (submittedSpec(run, name) ?? (await client.of(workflows).get({ name, namespace })).spec).jobs;
+    return ((await submittedWorkflow(client, run)) ?? (await client.of(workflows).get({ name, namespace })).spec).jobs;
   };
   const found = await read().catch(() => undefined);
   return found && jobOrder(found);

@@ -1,6 +1,7 @@
 import type { KubeObject } from "#api/meta.ts";
 import { type ListOptions, pathOf, type ResourceType } from "#kube/resource.ts";
 import { isGone, type Transport } from "#kube/transport.ts";
+import { withTrialMark } from "../output/trial-mark.ts";
 
 /** One page of a list in table format. The server computes the cells, so the full objects are not transferred. */
 interface TablePage {
@@ -77,7 +78,7 @@ async function readPages(
     for (const { cells, object } of page.rows) {
       const shown = columns
         .map((at) => cells[at])
-        .map((cell) => (cell === null || cell === undefined ? "" : String(cell)));
+        .map((cell, index) => withTrialMark(String(cell ?? ""), headers[index], object));
       const { creationTimestamp: created = "", namespace: rowNamespace = "" } = object?.metadata ?? {};
       rows.push({ created, cells: namespace === undefined ? [rowNamespace, ...shown] : shown });
     }

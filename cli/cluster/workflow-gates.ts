@@ -36,13 +36,13 @@ function waitingGates(run: WorkflowRun, used: UsedRuns, callers: readonly string
 type GateContext = Pick<ClusterContext, "client" | "env">;
 
 /** Returns the outputs that a gate declares, by name. */
-export async function gateOutputs(
-  { run: { metadata, spec }, job, step }: Gate,
-  { client }: Pick<GateContext, "client">,
-) {
+export async function gateOutputs({ run, job, step }: Gate, { client }: Pick<GateContext, "client">) {
   const { plainJobs } = await import("#workflows/plain/jobs.ts");
+  const { submittedWorkflow } = await import("#sdk/workflows/submitted-workflow.ts");
+  const { metadata, spec } = run;
+  const carried = spec.jobs ?? (await submittedWorkflow(client, run))?.jobs;
   const workflow = { namespace: metadata.namespace, name: spec.workflowRef?.name ?? "" };
-  const jobs = plainJobs({ jobs: spec.jobs ?? (await client.of(workflows).get(workflow)).spec.jobs });
+  const jobs = plainJobs({ jobs: carried ?? (await client.of(workflows).get(workflow)).spec.jobs });
   const steps = jobs[job.split(".")[0] ?? ""]?.steps;
   return Object.entries(steps?.find(({ name }) => name === step)?.suspend?.outputs ?? {});
 }

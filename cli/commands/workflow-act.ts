@@ -286,7 +286,7 @@ async function retryWithUploads(
   cluster: ClusterContext,
 ) {
   const { spec } = await cluster.client.of(workflowRuns).get({ name, namespace: cluster.namespace });
-  return { ...retry, inputs: { ...retry?.inputs, ...(await uploads.send(spec.workflowRef?.name, cluster)) } };
+  return { ...retry, inputs: { ...retry?.inputs, ...(await uploads.send(spec, cluster)) } };
 }
 
 function resultLine({

@@ -12,6 +12,7 @@ import { type Manifest, nameOf } from "../manifests/manifest.ts";
 import { entries, member } from "../manifests/members.ts";
 import type { Plan } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
+import { shellWord } from "../output/shell-word.ts";
 import { type AddCommand, collected, type LabelFlags, labelOption, pairs, withExamples } from "./command.ts";
 
 interface Flags extends ClusterFlags, GithubFlags, LabelFlags {
@@ -21,6 +22,7 @@ interface Flags extends ClusterFlags, GithubFlags, LabelFlags {
   readonly upload?: Readonly<Record<string, string>>;
   readonly workflow?: readonly string[];
   readonly name?: string;
+  readonly trial?: true;
   readonly follow?: true;
 }
 
@@ -30,10 +32,11 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
     .command("run")
     .summary("run a Workflow")
     .description(
-      "Starts a Workflow. Specify the name of a Workflow in the cluster, or pass files with -f. With -f, krt creates the WorkflowRuns that the files define. If the files define no WorkflowRuns, krt starts every top-level Workflow in the files.",
+      "Starts a Workflow. Specify the name of a Workflow in the cluster, or pass files with -f. With -f, krt creates the WorkflowRuns that the files define. If the files define no WorkflowRuns, krt starts every top-level Workflow in the files. It also stores the Workflows, unless the run is a trial. Files run as a trial if they have a source, or differ from a Workflow that was deployed or applied.",
     )
     .argument("[NAME]", "name of a Workflow")
     .option("-f, --filename <path>", "file or directory to run, or - for standard input (repeatable)", collected)
+    .option("--trial", "run without storing any Workflow, and without affecting its last result")
     .option("--set <name=value>", "set an input of the Workflow (repeatable)", pairs)
     .option("--upload <name=path>", "pass a local file or folder as an artifact input (repeatable)", pairs)
     .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collected)
@@ -51,6 +54,7 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
     ],
     ["Pass a local folder as an artifact input", "workflow run report --upload data=./data"],
     ["Run the workflow in a file", "workflow run -f ci.yaml --follow"],
+    ["Try a file without storing its Workflow", "workflow run -f draft.yaml --trial --follow"],
   ]);
 };
 
@@ -82,7 +86,7 @@ async function run(name: string | undefined, flags: Flags, cluster: ClusterConte
 
 async function start(
   workflow: string,
-  { set, upload, name, parallelism, label }: Flags,
+  { set, upload, name, parallelism, label, trial }: Flags,
   cluster: ClusterContext,
 ): Promise<string> {
   const { client, namespace } = cluster;
@@ -93,7 +97,7 @@ async function start(
   const { typedInputs } = await import("../inputs/set-inputs.ts");
   const uploads = upload && (await (await import("../inputs/uploads.ts")).readUploads(upload, cluster.env));
   const values = typedInputs(found, set ?? {}, {}, uploads?.names);
-  const inputs = { ...values, ...(await uploads?.send(workflow, cluster)) };
+  const inputs = { ...values, ...(await uploads?.send({ workflowRef: { name: workflow } }, cluster)) };
   const metadata = {
     namespace,
     ...(name === undefined ? { generateName: `${workflow}-` } : { name }),
@@ -105,6 +109,7 @@ async function start(
       spec: {
         workflowRef: { name: workflow },
         ...((set ?? upload) && { inputs }),
+        ...(trial && { trial: {} }),
         ...(parallelism && { parallelism }),
       },
     },
@@ -160,10 +165,24 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
   const { rethrowWithInputAdvice } = await import("../inputs/set-inputs.ts");
   const hasGithub = manifests.some(({ defaultContext }) => defaultContext !== undefined);
   const send = hasGithub ? (await import("../github/submit.ts")).submitGithub : submit;
-  const created = await send(withLabels(plan, flags), client, (text) => env.err.write(`${text}\n`)).catch(
-    rethrowWithInputAdvice,
+  const { readSources } = await import("../manifests/sources.ts");
+  const created = await send(withLabels(plan, flags), {
+    client,
+    sources: await readSources(plan.definitions, env),
+    note: (text) => env.err.write(`${text}\n`),
+    trial: flags.trial,
+    deployCommand: deployCommand(paths, flags, env.invokedAs),
+  }).catch(rethrowWithInputAdvice);
+  return created.map(({ metadata }) => metadata.name);
+}
+
+/** Returns the command that deploys the same files to the same cluster and namespace. */
+function deployCommand(paths: readonly string[], { kubeconfig, context, namespace }: Flags, krt: string): string {
+  const files = paths.flatMap((path) => ["-f", path]);
+  const target = Object.entries({ kubeconfig, context, namespace }).flatMap(([flag, value]) =>
+    value === undefined ? [] : [`--${flag}`, value],
   );
-  return created.workflowRuns.map(({ metadata }) => metadata.name);
+  return `${krt} workflow deploy ${[...files, ...target].map(shellWord).join(" ")}`;
 }
 
 function withLabels(plan: Plan, { label }: Flags): Plan {

@@ -11,6 +11,7 @@ import { type AddCommand, rejectUnknownCommands, withExamples } from "./command.
 import { addWorkflowActions } from "./workflow-act.ts";
 import { addWorkflowArchive } from "./workflow-archive.ts";
 import { addWorkflowBackfill } from "./workflow-backfill.ts";
+import { addWorkflowDeploy } from "./workflow-deploy.ts";
 import { addWorkflowExec } from "./workflow-exec.ts";
 import { addWorkflowImport } from "./workflow-import.ts";
 import { addWorkflowLint } from "./workflow-lint.ts";
@@ -27,6 +28,7 @@ export const addWorkflow: AddCommand = (parent, env, end) => {
   workflow.showHelpAfterError(`     See ${env.invokedAs} workflow --help.`);
   for (const add of [
     addWorkflowRun,
+    addWorkflowDeploy,
     addWorkflowBackfill,
     addWorkflowLint,
     addWorkflowImport,
@@ -43,6 +45,7 @@ export const addWorkflow: AddCommand = (parent, env, end) => {
 
 /** Subcommands that users commonly try, and what to use instead. */
 const elsewhere: Readonly<Record<string, string>> = {
+  apply: "Use `krt workflow deploy -f FILE`.",
   cancel: "Use `krt workflow stop NAME`, or `krt workflow terminate NAME` to skip cleanup jobs.",
   rerun: "Use `krt workflow retry NAME`.",
   view: "Use `krt workflow get NAME`.",

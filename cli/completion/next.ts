@@ -88,6 +88,7 @@ export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
   "workflow exec": [workflowRun, "free"],
   "workflow usage": [workflowRun],
   "workflow delete-archived": [workflowRun],
+  "workflow deploy": ["file"],
   "workflow lint": ["file"],
   "workflow import": ["file"],
   "local pod kill": ["pod"],

@@ -1,16 +1,16 @@
 /** Submits GitHub workflows without changing the Workflows of the default branch or of other repositories. */
 
 import type { Workflow, WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
-import type { Executions } from "#sdk/cluster/executions.ts";
 import { hash8 } from "#util/hash.ts";
 import { importedFrom } from "#workflows/github/repository.ts";
 import { CliError } from "../errors.ts";
 import { type Manifest, nameOf } from "../manifests/manifest.ts";
 import type { Plan } from "../manifests/plan.ts";
-import { submit, type WhyKept } from "../manifests/submit.ts";
+import { type SubmitOptions, submit, type WhyKept } from "../manifests/submit.ts";
 import { withRenamedWorkflow } from "./rename.ts";
 import { repositoryOf, withEventsInRuns, withWorkflowsInRuns } from "./submission.ts";
 
@@ -20,11 +20,11 @@ class NameTakenError extends CliError {}
 const isGithub = ({ defaultContext }: Manifest) => defaultContext !== undefined;
 
 /** Like {@link submit}, for a plan with GitHub workflows. */
-export async function submitGithub(plan: Plan, client: Client, note: (text: string) => void): Promise<Executions> {
+export async function submitGithub(plan: Plan, options: SubmitOptions): Promise<WorkflowRun[]> {
   // Each Workflow can lose its name once. No run exists at that point, so it is safe to start again.
   for (let retries = plan.definitions.length; ; retries--) {
     try {
-      return await submit(await prepare(plan, client), client, note, whyKept);
+      return await submit(await prepare(plan, options.client), { ...options, whyKept });
     } catch (error) {
       if (!(error instanceof NameTakenError) || retries === 0) throw error;
     }

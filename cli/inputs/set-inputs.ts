@@ -88,7 +88,7 @@ export function withInputs(plan: Plan, given: Given, uploads?: Uploads): Plan {
 export function rethrowWithInputAdvice(error: unknown): never {
   if (!(error instanceof ManifestError)) throw error;
   const [, artifact, name] =
-    /: WorkflowRun \S+ spec\.inputs\S* .* requires (artifact )?input "([^"]+)"/.exec(error.message) ?? [];
+    /: Workflow(?:Run)? \S+ spec\.inputs\S* .* requires (artifact )?input "([^"]+)"/.exec(error.message) ?? [];
   throw name === undefined ? error : new ManifestError(error.problems, addFlag(name, artifact !== undefined));
 }
 

@@ -1,5 +1,7 @@
 /** `--upload NAME=PATH`, which passes a local file or folder as an artifact input. */
+
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runtimes, workflows } from "#api/resources.ts";
 import { describeStore } from "#api/store-location.ts";
 import { orNothing } from "#kube/or-nothing.ts";
@@ -11,6 +13,7 @@ import { uploadThroughApi } from "#sdk/source/upload.ts";
 import { size } from "#sdk/text.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
+import { submittedSpec } from "#workflows/submitted.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
@@ -30,11 +33,11 @@ export async function readUploads(
     });
     files.set(name, file);
   }
-  async function send(workflow: string | undefined, { client, namespace }: Scope) {
+  async function send(spec: WorkflowRunSpec, { client, namespace }: Scope) {
     const refs: [string, ArtifactRef][] = [];
-    const scope = { client, namespace, clock };
+    const scope = { client, namespace, clock, spec };
     for (const [name, file] of files) {
-      const runtime = (await readerOf(name, workflow, scope)) ?? (await anyStoreOwner(name, scope));
+      const runtime = (await readerOf(name, spec.workflowRef?.name, scope)) ?? (await anyStoreOwner(name, scope));
       const ref = await uploadArtifact(file, uploadThroughApi(scope, runtime), { signal }).catch((cause: unknown) => {
         if (!(cause instanceof StatusError) || cause.code !== 409) throw cause;
         throw new CliError(`--upload ${name}: ${cause.message}`, { cause, exitCode: exitCodes.refused });
@@ -45,8 +48,17 @@ export async function readUploads(
     }
     return Object.fromEntries(refs);
   }
-  return { names: [...files.keys()], send };
+  const preview = () => Object.fromEntries([...files].map(([name, file]) => [name, placeholderFor(file)]));
+  return { names: [...files.keys()], preview, send };
 }
+
+const placeholderFor = ({ description, content }: LocalArtifact): ArtifactRef => ({
+  ...description,
+  driver: "Filesystem",
+  location: { filesystem: { path: "runs/upload-0/artifacts/content" } },
+  sizeBytes: content.length,
+  digest: `sha256:${"0".repeat(64)}`,
+});
 
 interface Scope {
   readonly client: Client;
@@ -54,11 +66,16 @@ interface Scope {
 }
 
 /** Returns an existing Runtime on which a job reads an input, in a Workflow or in the Workflows to which it passes the input. */
-async function readerOf(input: string, name: string | undefined, scope: Scope, level = 1): Promise<string | undefined> {
+async function readerOf(
+  input: string,
+  name: string | undefined,
+  scope: Scope & { readonly spec: WorkflowRunSpec },
+  level = 1,
+): Promise<string | undefined> {
   if (name === undefined || level > maxLevels) return undefined;
   const { client, namespace } = scope;
-  const workflow = await orNothing(client.of(workflows).get({ name, namespace }));
-  for (const job of Object.values(workflow?.spec.jobs ?? {})) {
+  const workflow = submittedSpec(scope, name) ?? (await orNothing(client.of(workflows).get({ name, namespace })))?.spec;
+  for (const job of Object.values(workflow?.jobs ?? {})) {
     const sources = [
       job.batch?.itemsFrom,
       ...(job.steps ?? []).flatMap(({ artifacts = [] }) => artifacts.map(({ from }) => from)),

@@ -1,33 +1,10 @@
 import type { KubeObject } from "#api/meta.ts";
-import { ownResources } from "#api/resources.ts";
-import {
-  apiVersionOf,
-  configMaps,
-  namespaces,
-  networkPolicies,
-  persistentVolumeClaims,
-  roleBindings,
-  secrets,
-  serviceAccounts,
-  services,
-} from "#kube/builtin.ts";
+import { apiVersionOf } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import { definitionKinds } from "#sdk/definitions/definition.ts";
 import { suggestion } from "../closest.ts";
 
 type AnyResource = ResourceType<KubeObject>;
-
-/** The kinds that manifests can contain, in the order in which they are applied. Referenced kinds come first. */
-const order: readonly AnyResource[] = [
-  namespaces,
-  secrets,
-  configMaps,
-  serviceAccounts,
-  roleBindings,
-  services,
-  networkPolicies,
-  persistentVolumeClaims,
-  ...ownResources,
-] as readonly AnyResource[];
 
 /** Kubernetes kinds that users commonly try, and the kruntimes kind to use instead. */
 const instead: Readonly<Record<string, string>> = {
@@ -39,16 +16,16 @@ const instead: Readonly<Record<string, string>> = {
 };
 
 /** Returns the position of a kind in the order in which kinds are applied. */
-export const rankOf = (resource: AnyResource): number => order.indexOf(resource);
+export const rankOf = (resource: AnyResource): number => definitionKinds.indexOf(resource);
 
 /** Returns the resource type of a manifest, or the problem with its `apiVersion` or `kind`. */
 export function findKind(
   apiVersion: string,
   kind: string,
 ): AnyResource | { readonly field: "apiVersion" | "kind"; readonly message: string; readonly advice: string } {
-  const resource = order.find((one) => one.kind === kind);
+  const resource = definitionKinds.find((one) => one.kind === kind);
   if (resource === undefined) {
-    const names = order.map((one) => one.kind);
+    const names = definitionKinds.map((one) => one.kind);
     const advice = instead[kind] ?? suggestion(kind, names) ?? `Supported kinds: ${names.join(", ")}.`;
     return {
       field: "kind",

@@ -1,5 +1,6 @@
 import type { KubeObject, New } from "#api/meta.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import { asNew } from "#sdk/definitions/definition.ts";
 import { findKind } from "./kinds.ts";
 import { member } from "./members.ts";
 import { isNonEmptyString, isNothing, metadataProblem, missing } from "./metadata.ts";
@@ -78,22 +79,6 @@ export function toManifest(
   const object = { ...content, metadata: { ...content.metadata, namespace: targetNamespace } };
   return { file, resource, object: object as unknown as Manifest["object"], at, scalar, line };
 }
-
-/** Removes the server-set fields that `kubectl get -o yaml` prints, because they describe a different or earlier object. */
-function asNew(value: object): { readonly metadata: object } {
-  const { status: _, ...content } = value as { readonly status?: unknown; readonly metadata?: object };
-  const own = Object.entries(content.metadata ?? {}).filter(([name]) => !ofServer.has(name));
-  return { ...content, metadata: Object.fromEntries(own) };
-}
-
-const ofServer: ReadonlySet<string> = new Set([
-  "uid",
-  "resourceVersion",
-  "generation",
-  "creationTimestamp",
-  "managedFields",
-  "selfLink",
-]);
 
 /** Finds objects that are defined more than once. */
 export function duplicates(manifests: readonly Manifest[]): Problem[] {

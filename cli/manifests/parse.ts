@@ -1,16 +1,8 @@
-import {
-  type Document,
-  isAlias,
-  isScalar,
-  LineCounter,
-  type Node,
-  parseAllDocuments,
-  visit,
-  type Scalar as YamlScalar,
-} from "yaml";
+import { type Document, isAlias, isScalar, LineCounter, type Node, parseAllDocuments, visit } from "yaml";
 import { checkYamlNesting, YamlNestingError } from "#kube/yaml.ts";
+import { keepWritten } from "#sdk/definitions/as-written.ts";
+import { yamlOptions } from "#sdk/definitions/yaml-options.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { keepWritten } from "./as-written.ts";
 import { locate, valueAt } from "./locate.ts";
 import { locateText } from "./locate-text.ts";
 import { pastedProblem } from "./pasted.ts";
@@ -43,29 +35,6 @@ export interface Parsed {
   readonly problems: readonly Problem[];
 }
 
-/**
- * Parses YAML as kubectl does: YAML 1.1 without timestamps, base-60 numbers, or types that JSON lacks. {@link keepWritten} then
- * restores the typed text in string fields.
- */
-const options = {
-  version: "1.1",
-  prettyErrors: false,
-  uniqueKeys: (a: unknown, b: unknown) => a === b || (isScalar(a) && isScalar(b) && typed(a) === typed(b)),
-  // The library would otherwise print its warnings directly.
-  logLevel: "error",
-  customTags: (tags: readonly unknown[]) => tags.filter((tag) => !isForeign(tag)),
-} as const;
-
-/** Compares keys by their source text, so that `y` and `on` are different keys. */
-const typed = ({ source, value }: YamlScalar): unknown => source ?? value;
-
-const foreign = new Set(["timestamp", "binary", "omap", "pairs", "set"].map((name) => `tag:yaml.org,2002:${name}`));
-
-function isForeign(tag: unknown): boolean {
-  const { tag: uri = "", format } = tag as { tag?: string; format?: string };
-  return foreign.has(uri) || format === "TIME";
-}
-
 /** Parses the documents of a YAML or JSON file. Skips empty documents. */
 export function parseManifests(file: string, text: string): Parsed {
   const pasted = pastedProblem(file, text);
@@ -77,7 +46,7 @@ export function parseManifests(file: string, text: string): Parsed {
   let read: Document[] = [];
   try {
     checkYamlNesting(text);
-    const all = parseAllDocuments(text, { ...(options as object), lineCounter: lines });
+    const all = parseAllDocuments(text, { ...(yamlOptions as object), lineCounter: lines });
     if (!("empty" in all)) read = all as Document[];
   } catch (error) {
     if (!(error instanceof YamlNestingError)) throw error;

@@ -3,6 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { actions, runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
+import { isWorkflow } from "#sdk/definitions/definition.ts";
 import type { Templates } from "#workflows/plan.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
@@ -33,9 +34,11 @@ export type Execution =
 /** Local files for the artifact inputs of a run. */
 export interface Uploads {
   readonly names: readonly string[];
+  /** Returns inputs with placeholder locations, for validation. */
+  preview(): Record<string, ArtifactRef>;
   /** Uploads the files, and returns the inputs. The run's Runtimes must exist. */
   send(
-    workflow: string | undefined,
+    run: WorkflowRun["spec"],
     scope: { readonly client: Client; readonly namespace: string },
   ): Promise<Record<string, ArtifactRef>>;
 }
@@ -47,7 +50,7 @@ export async function withUploads(
 ): Promise<WorkflowRun> {
   if (uploads === undefined) return object;
   const { metadata, spec } = object;
-  const refs = await uploads.send(spec.workflowRef?.name, { client, namespace: metadata.namespace ?? "default" });
+  const refs = await uploads.send(spec, { client, namespace: metadata.namespace ?? "default" });
   return { ...object, spec: { ...spec, inputs: { ...spec.inputs, ...refs } } };
 }
 
@@ -115,8 +118,6 @@ export function templatesOfPlan({ definitions }: Plan, namespace: string | undef
     )?.object.spec as Spec | undefined;
   return { workflow: (name) => find(workflows.kind, name), action: (name) => find(actions.kind, name) };
 }
-
-const isWorkflow = ({ resource }: Manifest) => resource.kind === workflows.kind;
 
 /** Returns the Workflows that no other Workflow calls. For a cycle, returns all of them, so that the API server reports it. */
 function unused(held: readonly Manifest[]): readonly Manifest[] {

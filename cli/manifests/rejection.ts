@@ -5,7 +5,7 @@ import { StatusError } from "#kube/transport.ts";
 import { suggestion } from "../closest.ts";
 import { type Manifest, nameOf } from "./manifest.ts";
 import { inWords } from "./pattern-words.ts";
-import type { Problem } from "./problem.ts";
+import { ManifestError, type Problem } from "./problem.ts";
 
 /** Matches the API server's message for an unknown field under `fieldValidation=Strict`. That error has no causes. */
 const unknownField = /unknown field "((?:[^"\\]|\\.)*)"/g;
@@ -47,19 +47,39 @@ export function rejectionProblems(manifest: Manifest, error: unknown): Problem[]
   }
   const causes = (error.status.details?.causes ?? []).filter(({ message }) => !message?.includes(unchecked));
   if (error.code === 422 && causes.length > 0) {
-    return causes.map(({ field = "", message: text = error.message }) => {
-      const { message, advice } = inWords(text.replace(emptyWords, ""), manifest.scalar(field));
-      if (field === "" || field === "<nil>") return problem("", message, advice);
-      return fieldProblem(manifest, { path: field, message, ...(advice === undefined ? {} : { advice }) });
-    });
+    return causes.map(({ field = "", message = error.message }) => causeProblem(manifest, field, message));
   }
   const unknown = error.code === 400 ? [...error.message.matchAll(unknownField)].map(([, path = ""]) => path) : [];
   if (unknown.length === 0) return [problem("metadata.name", error.message)];
-  return unknown.map((path) => {
-    const { message = "unknown field", advice = fieldAdvice(manifest, path) } =
-      findGoField(manifest.resource.kind, segmentsOf(path)) ?? {};
-    return problem(path, `${path}: ${message}`, advice);
-  });
+  return unknown.map((path) => unknownFieldProblem(manifest, path));
+}
+
+/** Converts one cause of a rejection into a problem at a field of the file. */
+export function causeProblem(manifest: Manifest, field: string, text: string): Problem {
+  const { message, advice } = inWords(text.replace(emptyWords, ""), manifest.scalar(field));
+  if (field === "" || field === "<nil>")
+    return { file: manifest.file, ...manifest.at(""), message: `${nameOf(manifest)}: ${message}`, advice };
+  if (message.startsWith("unknown field.")) return unknownFieldProblem(manifest, field);
+  return fieldProblem(manifest, { path: field, message, ...(advice === undefined ? {} : { advice }) });
+}
+
+function unknownFieldProblem(manifest: Manifest, path: string): Problem {
+  const { message = "unknown field", advice = fieldAdvice(manifest, path) } =
+    findGoField(manifest.resource.kind, segmentsOf(path)) ?? {};
+  return { file: manifest.file, ...manifest.at(path), message: `${nameOf(manifest)}: ${path}: ${message}`, advice };
+}
+
+/** Whether the API server rejected the content of an object. */
+export const isRejection = (error: unknown): error is StatusError =>
+  error instanceof StatusError && [400, 409, 422].includes(error.code);
+
+/** Reports a rejected object with its position in the file. */
+export async function withFilePosition<T>(manifest: Manifest, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    throw isRejection(error) ? new ManifestError(rejectionProblems(manifest, error)) : error;
+  }
 }
 
 /** Suggests a similar field, or lists the valid fields. */

@@ -19,7 +19,15 @@ function setup() {
   /** Submits only definitions, which a persistent cluster keeps. */
   const put = async (text: string) => {
     notes.length = 0;
-    await submit({ definitions: manifestsOf(text), executions: [] }, client, (note) => notes.push(note));
+    await submit(
+      { definitions: manifestsOf(text), executions: [] },
+      {
+        client,
+        sources: { upload: async (manifest) => manifest },
+        deployCommand: "",
+        note: (note) => notes.push(note),
+      },
+    );
     return notes.join();
   };
   return { client, put };

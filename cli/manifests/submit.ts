@@ -1,120 +1,109 @@
-import type { Runtime } from "#api/kinds/runtime.ts";
-import type { KubeObject, New } from "#api/meta.ts";
-import { runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { namespaces, persistentVolumeClaims, serviceAccounts } from "#kube/builtin.ts";
-import type { Client } from "#kube/resource.ts";
-import { isAlreadyExists, isConflict, StatusError } from "#kube/transport.ts";
-import type { Executions } from "#sdk/cluster/executions.ts";
+/** Runs files on a persistent cluster, either as a trial or after storing their definitions. */
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { isTemplate, isWorkflow } from "#sdk/definitions/definition.ts";
+import { managerOf, matchesStored } from "#sdk/definitions/ownership.ts";
+import { createIfMissing, createOrReplace, readStored } from "#sdk/definitions/store.ts";
+import { asTrial } from "#sdk/definitions/trial.ts";
+import { CliError } from "../errors.ts";
+import { describeStored, type Store, type SubmitDeps, storeDefinitions, validateDefinitions } from "./definitions.ts";
 import { type Manifest, nameOf } from "./manifest.ts";
-import { type Plan, withUploads } from "./plan.ts";
-import { ManifestError } from "./problem.ts";
-import { rejectionProblems } from "./rejection.ts";
-
-/** Reject a misspelled field instead of silently dropping it. */
-const strict = { fieldValidation: "Strict" } as const;
+import { member } from "./members.ts";
+import type { Plan } from "./plan.ts";
+import { withFilePosition } from "./rejection.ts";
+import { type ValidatedRun, validateRuns } from "./validate-runs.ts";
 
 /** Returns why an existing object must not be replaced. It is called again if the object changes before the update. */
 export type WhyKept = (manifest: Manifest, existing: KubeObject) => string | undefined;
 
+export interface SubmitOptions extends SubmitDeps {
+  /** Whether the user asked for a trial. */
+  readonly trial?: boolean | undefined;
+  /** The command that deploys the same files. */
+  readonly deployCommand: string;
+  readonly whyKept?: WhyKept;
+}
+
 /**
- * Applies a plan to a persistent cluster. Creates or replaces the definitions, and then creates the executions.
+ * Validates a plan, stores the definitions that it may store, and creates its WorkflowRuns.
  *
- * @param note called with the outcome for each definition
  * @throws ManifestError if the cluster rejects a manifest; StatusError for any other failure
  */
-export async function submit(
-  plan: Plan,
-  client: Client,
-  note: (text: string) => void,
-  whyKept?: WhyKept,
-): Promise<Executions> {
-  for (const manifest of plan.definitions) {
-    const done = await withFilePosition(manifest, () => createOrReplace(manifest, client, whyKept));
-    note(`${nameOf(manifest)} ${done}`);
-  }
-  const created: { runs: Executions["runs"][number][]; workflowRuns: Executions["workflowRuns"][number][] } = {
-    runs: [],
-    workflowRuns: [],
-  };
-  for (const execution of plan.executions) {
-    await withFilePosition(execution.manifest, async () => {
-      if (execution.kind === "Run") created.runs.push(await client.of(runs).create(execution.object, strict));
-      else
-        created.workflowRuns.push(await client.of(workflowRuns).create(await withUploads(execution, client), strict));
-    });
+export async function submit(plan: Plan, options: SubmitOptions): Promise<WorkflowRun[]> {
+  const { client, note } = options;
+  const notice = await trialNotice(plan, options);
+  const isTrial = notice !== undefined;
+  const store = isTrial ? storeMissing : storeUnmanaged(options);
+  const storable = plan.definitions.filter((manifest) => !(isTrial && isTemplate(manifest)));
+  const definitions = await validateDefinitions(storable, store, options);
+  const validated = await validateRuns(plan, isTrial, options);
+
+  // Uploads need the Runtimes of the files, and can fail, so the templates are stored last.
+  const others = definitions.filter((manifest) => !isTemplate(manifest));
+  await storeDefinitions(others, store, options);
+  const runs: { readonly manifest: Manifest; readonly object: WorkflowRun }[] = [];
+  for (const run of validated) runs.push({ manifest: run.manifest, object: await withFiles(run, isTrial, options) });
+  await storeDefinitions(definitions.filter(isTemplate), store, options);
+
+  if (isTrial) note(notice);
+  const created: WorkflowRun[] = [];
+  for (const { manifest, object } of runs) {
+    const create = () => client.of(workflowRuns).create(object, { fieldValidation: "Strict" });
+    created.push(await withFilePosition(manifest, create));
   }
   return created;
 }
 
-/**
- * Kinds that are patched, because the server fills in fields that cannot be removed. All other kinds are replaced, so a field that is
- * removed from the file is also removed on the server.
- */
-const added: ReadonlySet<string> = new Set([namespaces.kind, serviceAccounts.kind, persistentVolumeClaims.kind]);
-
-/** How many times an update is tried if it conflicts with another write, such as a status update. */
-const maxTries = 10;
-
-async function createOrReplace(manifest: Manifest, client: Client, whyKept?: WhyKept): Promise<string> {
-  const { resource, object } = manifest;
-  const kind = client.of(resource);
-  try {
-    await kind.create(object, strict);
-    return "created";
-  } catch (error) {
-    if (!isAlreadyExists(error)) throw error;
+/** Returns the line that announces a trial, or undefined if the plan is not a trial. */
+async function trialNotice(
+  { definitions, executions }: Plan,
+  { client, trial, deployCommand, whyKept }: SubmitOptions,
+): Promise<string | undefined> {
+  const advice = `To deploy your files, run \`${deployCommand}\`.`;
+  const notice = "Starting a trial, which stores no Workflow.";
+  if (trial || executions.some(({ object }) => member(object, "spec", "trial"))) return notice;
+  if (definitions.some((each) => isWorkflow(each) && member(each.object, "spec", "source")))
+    return `${notice} ${advice}`;
+  for (const template of definitions.filter(isTemplate)) {
+    const stored = await readStored(template, client);
+    if (stored === undefined || whyKept?.(template, stored) !== undefined) continue;
+    const manager = managerOf(stored);
+    if (manager !== undefined && !matchesStored(template, stored))
+      return `Warning: ${nameOf(template)} is managed by ${manager}, and differs from your file. ${notice} ${advice}`;
   }
-  const { name, namespace } = object.metadata;
-  for (let tries = 1; ; tries++) {
-    const existing = await kind.get({ name, namespace });
-    const reason = whyKept?.(manifest, existing);
-    if (reason !== undefined) return `not updated, because ${reason}`;
-    try {
-      const after: KubeObject = added.has(resource.kind)
-        ? await kind.patch({ name, namespace }, addition(object, existing))
-        : await kind.update(replacement(object, existing));
-      return after.metadata.resourceVersion === existing.metadata.resourceVersion ? "unchanged" : "configured";
-    } catch (error) {
-      if (!isConflict(error) || tries === maxTries) throw error;
-    }
-  }
+  return undefined;
 }
 
-/** Converts a manifest into a merge patch. */
-function addition(object: New<KubeObject>, existing: KubeObject): object {
-  const { apiVersion: _, kind: __, metadata, status: ___, ...content } = object as KubeObject & { status?: unknown };
-  const { labels, annotations } = metadata;
-  const own = { ...(labels && { labels }), ...(annotations && { annotations }) };
-  return { metadata: { ...own, resourceVersion: existing.metadata.resourceVersion }, ...content };
-}
+const storeMissing: Store = async (manifest, client) => {
+  const created = await createIfMissing(manifest, client);
+  return [`${nameOf(manifest)} ${created ? "created" : "not updated, because a trial only creates missing objects"}`];
+};
 
-/**
- * Builds the replacement for an existing object. Keeps its finalizers, its owners, and the labels and annotations that the manifest
- * does not set, because other clients write those. Also keeps a Runtime's `spec.replicas` if the manifest leaves it to `kubectl
- * scale` or an autoscaler.
- */
-function replacement(object: New<KubeObject>, existing: KubeObject): KubeObject {
-  const { labels, annotations } = object.metadata;
-  const metadata = {
-    ...existing.metadata,
-    ...(labels && { labels: { ...existing.metadata.labels, ...labels } }),
-    ...(annotations && { annotations: { ...existing.metadata.annotations, ...annotations } }),
+function storeUnmanaged({ whyKept }: SubmitOptions): Store {
+  return async (manifest, client) => {
+    const mustKeep = (existing: KubeObject) => (whyKept?.(manifest, existing) ?? managerOf(existing)) !== undefined;
+    const result = await createOrReplace(manifest, client, mustKeep);
+    if (result.outcome !== "skipped") return describeStored(manifest, result);
+    const name = nameOf(manifest);
+    const reason = whyKept?.(manifest, result.stored);
+    if (reason !== undefined) return [`${name} not updated, because ${reason}`];
+    if (!isTemplate(manifest)) return [`${name} not updated, because it is managed by ${managerOf(result.stored)}`];
+    if (matchesStored(manifest, result.stored)) return [`${name} unchanged`];
+    throw new CliError(`${name} was deployed while this command was running`, { advice: "Run the command again." });
   };
-  const next = { ...object, metadata };
-  if (object.kind !== runtimes.kind) return next;
-  const { spec } = object as Partial<Runtime>;
-  const replicas = spec?.replicas ?? (existing as Partial<Runtime>).spec?.replicas;
-  return { ...next, spec: { ...spec, ...(replicas !== undefined && { replicas }) } } as KubeObject;
 }
 
-/** Reports a rejected object with its position in the file. */
-async function withFilePosition<T>(manifest: Manifest, work: () => Promise<T>): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    if (error instanceof StatusError && (error.code === 422 || error.code === 400 || error.code === 409)) {
-      throw new ManifestError(rejectionProblems(manifest, error));
-    }
-    throw error;
-  }
+/** Uploads the sources and the artifact inputs of a run, and returns the object to create. */
+async function withFiles(
+  { object, uploads, templates }: ValidatedRun,
+  isTrial: boolean,
+  { client, sources }: SubmitDeps,
+): Promise<WorkflowRun> {
+  const uploaded: Manifest[] = [];
+  for (const template of templates) uploaded.push(await sources.upload(template, client));
+  const trial = asTrial(object.spec, uploaded);
+  const refs = await uploads?.send(trial, { client, namespace: object.metadata.namespace ?? "default" });
+  const spec = isTrial ? trial : object.spec;
+  return { ...object, spec: { ...spec, ...(refs && { inputs: { ...spec.inputs, ...refs } }) } };
 }

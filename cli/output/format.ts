@@ -9,6 +9,7 @@ import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { compilePath, compileTemplate } from "./json-path.ts";
 import { fittedTableLines } from "./table.ts";
+import { withTrialMark } from "./trial-mark.ts";
 
 /** How objects are shown. */
 export type Format =
@@ -97,7 +98,7 @@ export function tableCells(
   const rows = objects.map((object) => [
     ...(allNamespaces ? [object.metadata.namespace ?? ""] : []),
     object.metadata.name,
-    ...columns.map(({ read }) => String(read(object, now) ?? "")),
+    ...columns.map(({ header, read }) => withTrialMark(String(read(object, now) ?? ""), header, object)),
   ]);
   return { headers, rows };
 }

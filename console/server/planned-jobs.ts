@@ -1,19 +1,17 @@
 import { isFromArchive } from "#api/archive-api.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import type { OwnerReference } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
+import { submittedWorkflow } from "#sdk/workflows/submitted-workflow.ts";
 import { buildGraph } from "#workflows/graph.ts";
 import { plainJobs } from "#workflows/plain/jobs.ts";
 import type { PlainStep } from "#workflows/plain/model.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { readSnapshot, type Snapshot } from "#workflows/snapshot.ts";
-import { submittedSpec } from "#workflows/submitted.ts";
-import { maxLevels } from "#workflows/uses.ts";
 import type { PlannedJob, PlannedStep } from "../protocol.ts";
 
 /** Fills in the values that a dialect provides for the title of a job or step. */
@@ -83,7 +81,7 @@ export async function runInputs(client: Client, namespace: string, name: string)
 }
 
 const workflowOf = async (client: Client, run: WorkflowRun, snapshot: Snapshot | undefined) =>
-  snapshot?.workflow?.spec ?? (await submittedWorkflow(client, run)) ?? (await currentWorkflow(client, run));
+  snapshot?.workflow?.spec ?? (await orNothing(submittedWorkflow(client, run))) ?? (await currentWorkflow(client, run));
 
 async function snapshotOf(client: Client, run: WorkflowRun): Promise<Snapshot | undefined> {
   const name = run.status?.snapshotRef?.name;
@@ -93,21 +91,6 @@ async function snapshotOf(client: Client, run: WorkflowRun): Promise<Snapshot | 
     : await orNothing(client.of(controllerRevisions).get({ name, namespace: run.metadata.namespace }));
   const read = revision && readSnapshot(revision, run);
   return read?.ok ? read.snapshot : undefined;
-}
-
-/** The top-level run has the submitted definitions of all workflows that it calls. */
-async function submittedWorkflow(client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> {
-  const { namespace } = run.metadata;
-  let root: WorkflowRun | undefined = run;
-  for (let level = 0; root !== undefined && level < maxLevels; level++) {
-    const owner: OwnerReference | undefined = root.metadata.ownerReferences?.find(
-      ({ kind }) => kind === workflowRuns.kind,
-    );
-    if (owner === undefined) return submittedSpec(root, run.spec.workflowRef?.name ?? "");
-    root = await orNothing(client.of(workflowRuns).get({ name: owner.name, namespace }));
-    if (root?.metadata.uid !== owner.uid) break;
-  }
-  return undefined;
 }
 
 async function currentWorkflow(client: Client, run: WorkflowRun, name = run.spec.workflowRef?.name) {

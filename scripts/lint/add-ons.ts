@@ -125,6 +125,7 @@ export const assembly: readonly string[] = [
   "sdk/typescript/index.ts",
   // Commands and pages that offer several features.
   "cli/commands/cancel.ts",
+  "cli/commands/workflow-deploy.ts",
   "cli/commands/workflow-lint.ts",
   "cli/commands/workflow-run.ts",
   "cli/commands/workflow.ts",

@@ -1,4 +1,5 @@
 /** Reads the finished work of one namespace. Times are in milliseconds since the epoch. */
+
 import { isBatchDone } from "#api/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
@@ -8,6 +9,7 @@ import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { batches, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
+import { isTrial } from "#api/trials.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { createSummaryClient, listAll } from "#kube/client.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
@@ -87,7 +89,7 @@ export async function readInventory({ transport }: Client, namespace: string): P
   }
 
   function describeWorkflowRun(run: WorkflowRun): StoredWork {
-    const workflow = run.spec.workflowRef?.name;
+    const workflow = isTrial(run) ? undefined : run.spec.workflowRef?.name;
     const hasTtl = runTtl(run, workflowsByName.get(workflow ?? "")) !== undefined;
     return { ...describe(run), workflow, hasTtl };
   }

@@ -1,0 +1,23 @@
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { OwnerReference } from "#api/meta.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import type { Client } from "#kube/resource.ts";
+import { submittedSpec } from "#workflows/submitted.ts";
+import { maxLevels } from "#workflows/uses.ts";
+
+/** The top-level run has the submitted definitions of all workflows that it calls. */
+export async function submittedWorkflow(client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> {
+  const { namespace } = run.metadata;
+  let root: WorkflowRun | undefined = run;
+  for (let level = 0; root !== undefined && level < maxLevels; level++) {
+    const owner: OwnerReference | undefined = root.metadata.ownerReferences?.find(
+      ({ kind }) => kind === workflowRuns.kind,
+    );
+    if (owner === undefined) return submittedSpec(root, run.spec.workflowRef?.name ?? "");
+    root = await orNothing(client.of(workflowRuns).get({ name: owner.name, namespace }));
+    if (root?.metadata.uid !== owner.uid) break;
+  }
+  return undefined;
+}
