@@ -155,6 +155,7 @@ export const adapters: readonly string[] = [
   "sdk/typescript/batches/inferred-base.ts",
   "sdk/typescript/batches/input-files.ts",
   "sdk/typescript/batches/output-folder.ts",
+  "sdk/typescript/definitions/read-file.ts",
   "sdk/typescript/sessions/copy-files.ts",
   "sdk/typescript/source/list-folder.ts",
   "sdk/typescript/source/pack-folder.ts",

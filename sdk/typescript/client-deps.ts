@@ -9,6 +9,8 @@ import type { SendUpload } from "#sdk/source/upload.ts";
 export interface Route {
   /** Returns the context for reading logs. @throws NoClusterError through the gateway, which does not serve logs */
   logContext(): ClientContext;
+  /** @throws NoClusterError through the gateway, which cannot change definitions */
+  requireApiServer(operation: string): void;
   submitTask(
     spec: RunSpec,
     options: SubmitOptions & { readonly key: string; readonly signal?: AbortSignal | undefined },

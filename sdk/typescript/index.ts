@@ -60,6 +60,7 @@ export type {
   WaitOptions,
 } from "#sdk/cluster/handle.ts";
 export { type WaitForOptions, WaitTimeoutError } from "#sdk/cluster/wait.ts";
+export { WorkflowFileError } from "#sdk/definitions/errors.ts";
 export { CallError } from "#sdk/functions/call-error.ts";
 export type { FunctionClient, RollbackOptions } from "#sdk/functions/client.ts";
 export { type FunctionCode, FunctionCodeError } from "#sdk/functions/code.ts";
@@ -113,6 +114,6 @@ export type {
   StopOptions,
 } from "#sdk/workflows/action-client.ts";
 export { ActionError } from "#sdk/workflows/action-request.ts";
-export type { StepLogLine, WorkflowClient, WorkflowSettings } from "#sdk/workflows/client.ts";
+export type { StepLogLine, WorkflowClient, WorkflowFileSettings, WorkflowSettings } from "#sdk/workflows/client.ts";
 export { WorkflowFailedError } from "#sdk/workflows/info.ts";
 export type { ArchiveListOptions } from "./workflows/archive.ts";

@@ -28,6 +28,7 @@ export function apiServerRoute(context: ClientContext, once: ClientContext, call
       createArtifacts({ ...once, files: systemDownloadFiles }).download(entry, path, { overwrite: true }),
     // A log resumes automatically, so it needs no retries.
     logContext: () => once,
+    requireApiServer() {},
     functions: apiServerBackend(context),
     calls,
   };

@@ -28,6 +28,10 @@ export function gatewayRoute(gateway: Gateway, tasks: TaskApi, namespace: string
         throw unreadable ? new ArtifactNotReadableError(unreadable.message, { cause: error }) : error;
       });
     },
+    requireApiServer(operation) {
+      const message = `${operation} is not possible through the gateway; connect with a kubeconfig`;
+      throw new NoClusterError(message, "Use a client from connect(), or `krt workflow deploy`.");
+    },
     logContext() {
       const advice = "Read logs with a client from connect(), or with `krt logs`.";
       throw new NoClusterError(

@@ -37,6 +37,12 @@ export interface WorkflowSettings {
   readonly timeoutSeconds?: number | undefined;
 }
 
+/** The settings of a trial of a workflow file. */
+export interface WorkflowFileSettings extends WorkflowSettings {
+  /** The Workflow to run. Defaults to the file's WorkflowRun, or else to the Workflow that no other Workflow calls. */
+  readonly workflow?: string | undefined;
+}
+
 const settingNames = ["inputs", "parallelism", "timeoutSeconds"] as const;
 
 /** A line that a step of a WorkflowRun has printed. */
@@ -59,6 +65,25 @@ export interface WorkflowClient extends ActionClient, ArchiveClient {
     workflow: string | WorkflowRunSpec,
     options?: WorkflowSettings & SubmitOptions,
   ): Promise<WorkflowRunInfo>;
+  /**
+   * Runs the workflow in a YAML file as a trial, and waits for it to finish. A trial uploads the source folder and stores
+   * no Workflow or Action. The file's other objects are created only if they are missing.
+   *
+   * @throws WorkflowFileError if the file cannot be read, or does not have exactly one workflow to run
+   * @throws NoClusterError through the gateway, if the file has other objects to create
+   */
+  runWorkflowFile(path: string, options?: WorkflowFileSettings & RunOptions): Promise<WorkflowRunInfo>;
+  /** Starts a trial like `runWorkflowFile`, and returns without waiting for it to finish. */
+  submitWorkflowFile(path: string, options?: WorkflowFileSettings & SubmitOptions): Promise<WorkflowRunInfo>;
+  /**
+   * Creates or updates the definitions in a YAML file, and uploads their source folders. Suspended schedules stay
+   * suspended, and the file's runs are skipped.
+   *
+   * @returns the outcome for each object, by `KIND/NAME`
+   * @throws WorkflowFileError if the file cannot be read, or has no Workflow or Action
+   * @throws NoClusterError through the gateway, because deploying requires a kubeconfig
+   */
+  deployWorkflowFile(path: string): Promise<Record<string, "created" | "configured" | "unchanged" | "skipped">>;
   /**
    * Uploads a local file or folder to the artifact store of a Runtime. Pass the result as an artifact input within an hour.
    * A folder is uploaded without `.git`, `node_modules`, virtual environments, and `.env` and `.secrets` files.
@@ -124,7 +149,8 @@ function specOf(workflow: string | WorkflowRunSpec, settings: WorkflowSettings):
 const activeChildren = ({ jobs }: WorkflowRunInfo): string[] =>
   Object.values(jobs).flatMap(({ phase, workflowRun }) => (hasEnded(phase) ? [] : (workflowRun ?? [])));
 
-export function workflowClient({ context: live, once, route }: ClientDeps): WorkflowClient {
+export function workflowClient(deps: ClientDeps): WorkflowClient {
+  const { context: live, once, route } = deps;
   const context = { ...live, client: withArchive(live.client) };
   const { client, namespace, clock, random } = context;
   const get = (name: string) => client.of(workflowRuns).get({ name, namespace });
@@ -143,6 +169,21 @@ export function workflowClient({ context: live, once, route }: ClientDeps): Work
     const submission = { ...options, key, spec, defaultName: keyedName(spec.workflowRef?.name ?? "workflow", key) };
     const { object } = await createOnce(workflowRuns, submission, (run) => createWorkflowRun(run, live), live);
     return workflowRunInfoOf(object);
+  }
+
+  async function runToEnd(workflow: string | WorkflowRunSpec, options: WorkflowSettings & RunOptions) {
+    const { check, signal } = options;
+    signal?.throwIfAborted();
+    const { name } = await submit(workflow, options);
+    const stop = () => stopWorkflowRun(name, "aborted by its creator", once, { wait: false }).catch(() => {});
+    const run = await untilDone(name, signal).finally(() => signal?.aborted && stop());
+    if (check && !run.succeeded) throw new WorkflowFailedError(run);
+    return run;
+  }
+
+  async function trialOf(path: string, options: WorkflowFileSettings & RunOptions): Promise<WorkflowRunSpec> {
+    const { prepareTrial } = await import("#sdk/definitions/workflow-file.ts");
+    return prepareTrial(path, { ...options, withSettings: (spec) => specOf(spec, options) }, deps);
   }
 
   async function firstGate(run: WorkflowRunInfo): Promise<Gate | undefined> {
@@ -171,13 +212,19 @@ export function workflowClient({ context: live, once, route }: ClientDeps): Work
     getWorkflowRun,
     async runWorkflow(workflow, options = {}) {
       rejectUnknownOptions(options, [...settingNames, ...runOptionNames]);
-      const { check, signal } = options;
-      signal?.throwIfAborted();
-      const { name } = await submit(workflow, options);
-      const stop = () => stopWorkflowRun(name, "aborted by its creator", once, { wait: false }).catch(() => {});
-      const run = await untilDone(name, signal).finally(() => signal?.aborted && stop());
-      if (check && !run.succeeded) throw new WorkflowFailedError(run);
-      return run;
+      return runToEnd(workflow, options);
+    },
+    async runWorkflowFile(path, options = {}) {
+      rejectUnknownOptions(options, ["workflow", ...settingNames, ...runOptionNames]);
+      return runToEnd(await trialOf(path, options), options);
+    },
+    async submitWorkflowFile(path, options = {}) {
+      rejectUnknownOptions(options, ["workflow", ...settingNames, ...submitOptionNames]);
+      return submit(await trialOf(path, options), options);
+    },
+    async deployWorkflowFile(path) {
+      const { deployFile } = await import("#sdk/definitions/workflow-file.ts");
+      return deployFile(path, deps);
     },
     async submitWorkflow(workflow, options = {}) {
       rejectUnknownOptions(options, [...settingNames, ...submitOptionNames]);

@@ -13,6 +13,7 @@ from .batches import BatchStoppedError
 from .client import Cluster, connect
 from .code_results import CodeExecution, CodeResult
 from .commands import TerminalSize
+from .definitions import WorkflowFileError
 from .errors import (
     ArtifactDamagedError,
     ArtifactNotReadableError,
@@ -116,6 +117,7 @@ __all__ = [
     "UnreachableError",
     "WaitTimeoutError",
     "WorkflowFailedError",
+    "WorkflowFileError",
     "WorkflowRunInfo",
     "connect",
     "connect_async",

@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 
 from .aio_api import AsyncApi
-from .aio_concurrency import to_thread
 from .aio_objects import list_at, read_unless
 from .aio_uploads import upload_and_locate, upload_sender
 from .errors import StatusError
@@ -19,13 +18,14 @@ from .source import PackedFolder, SourceFolderError, pack_folder, warn_about_lef
 Object = dict[str, Any]
 
 
-async def upload_sources(api: AsyncApi, namespace: str, objects: Sequence[Object], file: str | os.PathLike[str]) -> list[Object]:
-    """Uploads the folders that the Workflows of a file declare, and returns the objects with the references.
+async def upload_sources(
+    api: AsyncApi, namespace: str, objects: Sequence[Object], file: str | os.PathLike[str], folders: dict[str, PackedFolder]
+) -> list[Object]:
+    """Uploads the folders that `pack_sources` has returned, and returns the objects with the references.
 
     The Runtimes of the jobs must exist. Raises `SourceFolderError`, or `StatusError` with the code 409 if the Runtimes do not
     share an artifact store.
     """
-    folders = await to_thread(pack_sources, objects, file)
     for path, folder in folders.items():
         warn_about_left_out(path, folder)
     results = []

@@ -17,6 +17,7 @@ from .aio_concurrency import sleep, to_thread, uninterrupted
 from .aio_objects import list_all
 from .aio_uploads import upload_and_locate, upload_sender
 from .aio_workflow_actions import create_once, perform_action, read_object
+from .aio_workflow_files import deploy_file, prepare_trial
 from .aio_workflow_logs import AsyncWorkflowLog
 from .arguments import seconds
 from .errors import KruntimesError, WaitTimeoutError
@@ -85,6 +86,56 @@ class AsyncWorkflowMethods(AsyncFeature):
         key = key or uuid.uuid4().hex
         wanted = new_workflow_run(workflow, inputs, parallelism, timeout_seconds, key, name, labels, annotations)
         return await self._submit_workflow(wanted, name is not None)
+
+    async def run_workflow_file(
+        self,
+        path: str | os.PathLike[str],
+        *,
+        workflow: str | None = None,
+        inputs: Mapping[str, Any] | None = None,
+        parallelism: int | None = None,
+        timeout_seconds: float | None = None,
+        name: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        annotations: Mapping[str, str] | None = None,
+        key: str | None = None,
+        check: bool = False,
+    ) -> WorkflowRunInfo:
+        """Starts a trial like `submit_workflow_file`, and waits for it to finish like `run_workflow`."""
+        spec = await prepare_trial(self._api, path, workflow, inputs, parallelism, timeout_seconds)
+        return await self.run_workflow(spec, name=name, labels=labels, annotations=annotations, key=key, check=check)
+
+    async def submit_workflow_file(
+        self,
+        path: str | os.PathLike[str],
+        *,
+        workflow: str | None = None,
+        inputs: Mapping[str, Any] | None = None,
+        parallelism: int | None = None,
+        timeout_seconds: float | None = None,
+        name: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        annotations: Mapping[str, str] | None = None,
+        key: str | None = None,
+    ) -> WorkflowRunInfo:
+        """Starts the workflow in a YAML file as a trial, and returns without waiting for it to finish.
+
+        A trial uploads the source folder and stores no Workflow or Action. The file's other objects are created only if
+        they are missing, which requires a kubeconfig. `workflow` defaults to the file's WorkflowRun, or else to the
+        Workflow that no other Workflow calls. The other arguments are the same as for `submit_workflow`. Raises
+        `WorkflowFileError` if the file cannot be read, or does not have exactly one workflow to run.
+        """
+        spec = await prepare_trial(self._api, path, workflow, inputs, parallelism, timeout_seconds)
+        return await self.submit_workflow(spec, name=name, labels=labels, annotations=annotations, key=key)
+
+    async def deploy_workflow_file(self, path: str | os.PathLike[str]) -> dict[str, str]:
+        """Creates or updates the definitions in a YAML file, and uploads their source folders.
+
+        Suspended schedules stay suspended, and the file's runs are skipped. Returns `created`, `configured`, `unchanged`
+        or `skipped` for each object, by `KIND/NAME`. Raises `WorkflowFileError` if the file cannot be read, or has no
+        Workflow or Action. Raises `NoClusterError` through the gateway, because deploying requires a kubeconfig.
+        """
+        return await deploy_file(self._api, path)
 
     async def upload_artifact(self, path: str | os.PathLike[str], *, runtime: str) -> dict[str, Any]:
         """Uploads a local file or folder to the artifact store of a Runtime. Pass the result as an artifact input within an hour.
@@ -164,7 +215,8 @@ class AsyncWorkflowMethods(AsyncFeature):
 
     async def _submit_workflow(self, wanted: Mapping[str, Any], is_named: bool) -> WorkflowRunInfo:
         # A run of a Workflow that does not exist would only fail.
-        if workflow := wanted["spec"].get("workflowRef", {}).get("name"):
+        workflow = wanted["spec"].get("workflowRef", {}).get("name")
+        if workflow and workflow not in wanted["spec"].get("trial", {}).get("workflows", {}):
             await read_object(self._api, "workflows", workflow)
         return info_of(await create_once(self._api, "workflowruns", wanted, is_named))
 

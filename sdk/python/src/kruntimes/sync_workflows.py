@@ -18,6 +18,7 @@ from .sync_concurrency import sleep, to_thread, uninterrupted
 from .sync_objects import list_all
 from .sync_uploads import upload_and_locate, upload_sender
 from .sync_workflow_actions import create_once, perform_action, read_object
+from .sync_workflow_files import deploy_file, prepare_trial
 from .sync_workflow_logs import WorkflowLog
 from .arguments import seconds
 from .errors import KruntimesError, WaitTimeoutError
@@ -86,6 +87,56 @@ class WorkflowMethods(Feature):
         key = key or uuid.uuid4().hex
         wanted = new_workflow_run(workflow, inputs, parallelism, timeout_seconds, key, name, labels, annotations)
         return self._submit_workflow(wanted, name is not None)
+
+    def run_workflow_file(
+        self,
+        path: str | os.PathLike[str],
+        *,
+        workflow: str | None = None,
+        inputs: Mapping[str, Any] | None = None,
+        parallelism: int | None = None,
+        timeout_seconds: float | None = None,
+        name: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        annotations: Mapping[str, str] | None = None,
+        key: str | None = None,
+        check: bool = False,
+    ) -> WorkflowRunInfo:
+        """Starts a trial like `submit_workflow_file`, and waits for it to finish like `run_workflow`."""
+        spec = prepare_trial(self._api, path, workflow, inputs, parallelism, timeout_seconds)
+        return self.run_workflow(spec, name=name, labels=labels, annotations=annotations, key=key, check=check)
+
+    def submit_workflow_file(
+        self,
+        path: str | os.PathLike[str],
+        *,
+        workflow: str | None = None,
+        inputs: Mapping[str, Any] | None = None,
+        parallelism: int | None = None,
+        timeout_seconds: float | None = None,
+        name: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        annotations: Mapping[str, str] | None = None,
+        key: str | None = None,
+    ) -> WorkflowRunInfo:
+        """Starts the workflow in a YAML file as a trial, and returns without waiting for it to finish.
+
+        A trial uploads the source folder and stores no Workflow or Action. The file's other objects are created only if
+        they are missing, which requires a kubeconfig. `workflow` defaults to the file's WorkflowRun, or else to the
+        Workflow that no other Workflow calls. The other arguments are the same as for `submit_workflow`. Raises
+        `WorkflowFileError` if the file cannot be read, or does not have exactly one workflow to run.
+        """
+        spec = prepare_trial(self._api, path, workflow, inputs, parallelism, timeout_seconds)
+        return self.submit_workflow(spec, name=name, labels=labels, annotations=annotations, key=key)
+
+    def deploy_workflow_file(self, path: str | os.PathLike[str]) -> dict[str, str]:
+        """Creates or updates the definitions in a YAML file, and uploads their source folders.
+
+        Suspended schedules stay suspended, and the file's runs are skipped. Returns `created`, `configured`, `unchanged`
+        or `skipped` for each object, by `KIND/NAME`. Raises `WorkflowFileError` if the file cannot be read, or has no
+        Workflow or Action. Raises `NoClusterError` through the gateway, because deploying requires a kubeconfig.
+        """
+        return deploy_file(self._api, path)
 
     def upload_artifact(self, path: str | os.PathLike[str], *, runtime: str) -> dict[str, Any]:
         """Uploads a local file or folder to the artifact store of a Runtime. Pass the result as an artifact input within an hour.
@@ -165,7 +216,8 @@ class WorkflowMethods(Feature):
 
     def _submit_workflow(self, wanted: Mapping[str, Any], is_named: bool) -> WorkflowRunInfo:
         # A run of a Workflow that does not exist would only fail.
-        if workflow := wanted["spec"].get("workflowRef", {}).get("name"):
+        workflow = wanted["spec"].get("workflowRef", {}).get("name")
+        if workflow and workflow not in wanted["spec"].get("trial", {}).get("workflows", {}):
             read_object(self._api, "workflows", workflow)
         return info_of(create_once(self._api, "workflowruns", wanted, is_named))
 

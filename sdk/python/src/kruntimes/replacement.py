@@ -1,0 +1,87 @@
+"""Builds the updates that give a stored object the content of a file. The rules are in sdk/typescript/definitions/."""
+
+from __future__ import annotations
+
+import json
+
+from .definitions import LAST_APPLIED, Object, mapping
+
+MAX_ANNOTATION_BYTES = 256 * 1024
+"""The API server's limit for all annotations of an object."""
+
+
+def as_deployed(definition: Object) -> Object:
+    """Marks a definition as deployed, so that running a file no longer replaces it."""
+    annotations = {**mapping(definition["metadata"].get("annotations")), "kruntimes.io/deployed": "true"}
+    return {**definition, "metadata": {**definition["metadata"], "annotations": annotations}}
+
+
+def replacement(definition: Object, existing: Object) -> Object:
+    """Keeps the metadata that other clients write, a Workflow's pauses, and the replicas of a scaled Runtime."""
+    metadata = dict(existing["metadata"])
+    for field in ("labels", "annotations"):
+        if given := mapping(definition["metadata"].get(field)):
+            metadata[field] = {**metadata.get(field, {}), **given}
+    # The next `kubectl apply` removes only the fields that are in its record.
+    if LAST_APPLIED in metadata.get("annotations", {}):
+        metadata["annotations"] = {**metadata["annotations"], LAST_APPLIED: json.dumps(definition, sort_keys=True)}
+        if len(json.dumps(metadata["annotations"])) > MAX_ANNOTATION_BYTES:
+            del metadata["annotations"][LAST_APPLIED]
+    updated = {**definition, "metadata": metadata}
+    spec = mapping(definition.get("spec"))
+    if definition["kind"] == "Workflow":
+        updated["spec"] = _with_pauses(spec, existing["spec"])
+    elif definition["kind"] == "Runtime" and spec.get("replicas") is None and "replicas" in existing["spec"]:
+        updated["spec"] = {**spec, "replicas": existing["spec"]["replicas"]}
+    return updated
+
+
+def _triggers_key(spec: Object) -> str:
+    """kubectl reads an unquoted `on` as `true`."""
+    return "on" if "on" in spec else "true"
+
+
+def _schedule_of(spec: Object) -> list[Object]:
+    schedule = mapping(spec.get(_triggers_key(spec))).get("schedule")
+    return [mapping(entry) for entry in schedule] if isinstance(schedule, list) else []
+
+
+def _with_pauses(spec: Object, stored_spec: Object) -> Object:
+    """An entry that sets `suspend` keeps its value. If every stored entry is paused, new entries are paused too."""
+    stored = _schedule_of(stored_spec)
+    entries = _schedule_of(spec)
+    paused = {index for index, entry in enumerate(stored) if entry.get("suspend")}
+    if not entries or not paused:
+        return spec
+    predecessors = _find_predecessors(stored, entries)
+    schedule = [
+        {"suspend": True, **entry} if len(paused) == len(stored) or predecessors.get(index) in paused else entry
+        for index, entry in enumerate(entries)
+    ]
+    key = _triggers_key(spec)
+    return {**spec, key: {**spec[key], "schedule": schedule}}
+
+
+def _find_predecessors(stored: list[Object], entries: list[Object]) -> dict[int, int]:
+    """Returns the earlier index of each entry that is not new. The rules are in workflows/schedule-identity.ts."""
+    pairs = [
+        (-_similarity(old, entry), abs(index - old_index), index, old_index)
+        for index, entry in enumerate(entries)
+        for old_index, old in enumerate(stored)
+        if _similarity(old, entry) > 0
+    ]
+    predecessors: dict[int, int] = {}
+    for *_, index, old_index in sorted(pairs):
+        if old_index not in predecessors.values():
+            predecessors.setdefault(index, old_index)
+    return predecessors
+
+
+def _similarity(old: Object, entry: Object) -> int:
+    matches = [
+        (10, {**old, "suspend": None} == {**entry, "suspend": None}),
+        (4, old.get("inputs", {}) == entry.get("inputs", {})),
+        (3, old.get("cron") == entry.get("cron")),
+        (2, old.get("concurrencyPolicy", "Allow") == entry.get("concurrencyPolicy", "Allow")),
+    ]
+    return sum(weight for weight, is_equal in matches if is_equal)

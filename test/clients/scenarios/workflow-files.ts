@@ -1,0 +1,66 @@
+import { expect } from "vitest";
+import { workflows } from "#sdk/index.ts";
+import type { ScenarioContext, Scenarios } from "../scenario.ts";
+
+/** Saves a Workflow, its Action and its code, and returns the path of the file. */
+async function save({ shell, directory, runtime }: ScenarioContext, name: string, fields: string): Promise<string> {
+  await shell(`mkdir -p src; echo -n code > src/word; cat > workflow.yaml <<'END'
+apiVersion: kruntimes.io/v1alpha1
+kind: Workflow
+metadata: {name: ${name}}
+spec:
+  source: {path: src}
+  ${fields}
+  env: {VERSION: 1.10, COUNTRY: NO, DATE: 2026-01-01, TIME: 12:30}
+  jobs:
+    y:
+      runs-on: ${runtime}
+      strategy: {matrix: {python: [3.10]}}
+      steps:
+        - uses: ${name}
+        - run: test "$VERSION $COUNTRY $DATE $TIME \${{ matrix.python }}" = "1.10 NO 2026-01-01 12:30 3.10"
+---
+apiVersion: kruntimes.io/v1alpha1
+kind: Action
+metadata: {name: ${name}}
+spec: {steps: [{run: grep code word}]}
+END`);
+  return `${directory}/workflow.yaml`;
+}
+
+export const scenarios: Scenarios = {
+  async "a file runs as a trial with its source and its Action, and keeps its text"(context) {
+    const { client, admin, unique } = context;
+    const name = unique("draft");
+    const file = await save(context, name, "inputs: {size: {type: number, required: true}}");
+    await expect(client.runWorkflowFile(file)).rejects.toMatchObject({ code: 422 });
+    await expect(client.runWorkflowFile(file, { workflow: "other" })).rejects.toMatchObject({
+      name: "WorkflowFileError",
+    });
+    await expect(client.runWorkflowFile(`${file}.missing`)).rejects.toMatchObject({ name: "WorkflowFileError" });
+    const options = { inputs: { size: 1 }, timeoutSeconds: 600, key: name };
+    const started = await client.submitWorkflowFile(file, options);
+    expect(await client.runWorkflowFile(file, options)).toMatchObject({ name: started.name, succeeded: true });
+    await expect(admin.of(workflows).get({ name, namespace: admin.namespace })).rejects.toMatchObject({ code: 404 });
+  },
+
+  async "a deployment keeps the pauses of edited schedule entries"(context) {
+    const { client, admin, unique, usesGateway } = context;
+    const name = unique("deployed");
+    const deploy = async (fields: string) => client.deployWorkflowFile(await save(context, name, fields));
+    if (usesGateway) return expect(deploy("")).rejects.toMatchObject({ name: "NoClusterError" });
+    await expect(deploy("timeuot: 1s")).rejects.toMatchObject({ code: 400 });
+    expect(await deploy("")).toEqual({ [`Action/${name}`]: "created", [`Workflow/${name}`]: "created" });
+    expect(await client.runWorkflow(name)).toMatchObject({ succeeded: true });
+
+    const at = (hour: number, suspend?: boolean) => ({ cron: `0 ${hour} 29 2 *`, suspend });
+    async function scheduleAfter(...schedule: object[]): Promise<unknown> {
+      await deploy(`on: ${JSON.stringify({ schedule })}`);
+      return Object((await admin.of(workflows).get({ name, namespace: admin.namespace })).spec.on).schedule;
+    }
+    await scheduleAfter(at(1, true));
+    expect(await scheduleAfter(at(1), at(2))).toEqual([at(1, true), at(2, true)]);
+    expect(await scheduleAfter(at(1), at(2, false))).toEqual([at(1, true), at(2, false)]);
+    expect(await scheduleAfter(at(2), at(3))).toEqual([at(2), at(3, true)]);
+  },
+};
