@@ -36,6 +36,13 @@ export const workflows: readonly BlockTest[] = [
     output: "apple\npear",
   },
   {
+    page: "docs/concepts/deploying-workflows.md",
+    contains: "--trial",
+    script: (block) =>
+      `awk '/^\`\`\`/ { n++; next } n == 1' docs/concepts/deploying-workflows.md > nightly.yaml\n${block}`,
+    output: "...loading\nWorkflow nightly created",
+  },
+  {
     page: "docs/reference/expressions.md",
     contains: "words(steps",
     replace: { "curl -d": "echo", ' "$URL"': "" },
