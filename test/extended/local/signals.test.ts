@@ -98,6 +98,7 @@ const usingTheCluster = [
 const readingAFifo = [
   "run --file PIPE",
   "workflow run -f PIPE",
+  "workflow deploy -f PIPE",
   "workflow lint PIPE",
   "workflow import PIPE",
   "function deploy PIPE",
