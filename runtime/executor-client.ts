@@ -91,6 +91,8 @@ export interface ExecuteRequest extends AccountRequest {
   readonly pathPrefix?: string;
   /** The directories of the workspace volume that a confined program can use. */
   readonly allowedPaths?: readonly string[];
+  /** Further directories, whose files a confined program can only read and execute. */
+  readonly readOnlyPaths?: readonly string[];
   /** How long the server may wait between reads of the program's output, to receive many small writes at once. */
   readonly readIntervalMs?: number;
   /** A short description for people, which {@link ExecutorClient.list} returns. */

@@ -24,6 +24,7 @@ export function checkRequest(request: ExecuteRequest): void {
   }
   checkText("path_prefix", request.pathPrefix ?? "");
   for (const path of request.allowedPaths ?? []) checkPath("allowed_paths", path);
+  for (const path of request.readOnlyPaths ?? []) checkPath("read_only_paths", path);
   checkVariables("env", request.env);
   checkVariables("platform_env", request.platformEnv ?? {});
 }

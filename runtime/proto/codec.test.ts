@@ -180,6 +180,7 @@ test("a variable called __proto__ is an ordinary variable", () => {
     backgroundOwner: "",
     pathPrefix: "",
     allowedPaths: [],
+    readOnlyPaths: [],
     description: "",
     readIntervalMs: 0,
   };

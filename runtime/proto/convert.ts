@@ -52,6 +52,7 @@ export function requestToWire(request: ExecuteRequest): Wire.ExecuteRequest {
     limits: limitsToWire(request.limits),
     pathPrefix: request.pathPrefix ?? "",
     allowedPaths: request.allowedPaths ?? [],
+    readOnlyPaths: request.readOnlyPaths ?? [],
     readIntervalMs: request.readIntervalMs ?? 0,
     backgroundOwner: request.backgroundOwner ?? "",
     description: request.description ?? "",

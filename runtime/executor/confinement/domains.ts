@@ -22,14 +22,23 @@ export class Domains {
   }
 
   /** The operations of an attempt share a domain, so that a command of a session can find and stop an earlier command. */
-  of({ runUid, attempt: number, backgroundOwner: owner, allowedPaths = [] }: ExecuteRequest): Domain {
+  of({
+    runUid,
+    attempt: number,
+    backgroundOwner: owner,
+    allowedPaths = [],
+    readOnlyPaths = [],
+  }: ExecuteRequest): Domain {
     const attempt = executionKey({ runUid, attempt: number });
-    const key = [attempt, ...allowedPaths].join("\0");
+    const key = [attempt, ...allowedPaths, "", ...readOnlyPaths].join("\0");
     const known = this.#attempts.get(key);
     if (known !== undefined) return known.domain;
     const parent = owner === undefined ? undefined : this.#ofOwner(owner);
     const domain = withDirectories(allowedPaths, (own) =>
-      this.#landlock.createDomain([...this.#shared.current(), ...own], parent),
+      withDirectories(readOnlyPaths, (opened) => {
+        const readOnly = opened.map((path) => ({ ...path, isReadOnly: true }));
+        return this.#landlock.createDomain([...this.#shared.current(), ...own, ...readOnly], parent);
+      }),
     );
     this.#attempts.set(key, { attempt, owner, domain });
     return domain;

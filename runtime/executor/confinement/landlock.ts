@@ -30,6 +30,8 @@ const PR_SET_DUMPABLE = 4;
 const PR_SET_NO_NEW_PRIVS = 38;
 /** EXECUTE, WRITE_FILE and READ_FILE. */
 const contentAccess = 0x7n;
+/** EXECUTE and READ_FILE. */
+const readAccess = 0x5n;
 /** REMOVE_*, MAKE_* and REFER. READ_DIR is not restricted: a rule covers a whole tree, so `ls /` would have to fail too. */
 const entryAccess = 0x3ff0n;
 const truncateAccess = 0x4000n;
@@ -71,8 +73,9 @@ export async function loadLandlock(): Promise<Landlock> {
     attributes.set([allAccess, 0n, scope]);
     const ruleset = checked(createRuleset(SYS_create_ruleset, attributes, attributes.byteLength, 0));
     try {
-      for (const { fd, isDirectory } of allowed) {
-        rule[0] = isDirectory ? allAccess : fileAccess;
+      for (const { fd, isDirectory, isReadOnly } of allowed) {
+        const fullAccess = isDirectory ? allAccess : fileAccess;
+        rule[0] = isReadOnly ? readAccess : fullAccess;
         rule[1] = BigInt(fd);
         checked(addRule(SYS_add_rule, ruleset, RULE_PATH_BENEATH, rule, 0));
       }

@@ -6,6 +6,7 @@ import { tryOrUndefined } from "#util/fallback.ts";
 export interface OpenPath {
   readonly fd: number;
   readonly isDirectory: boolean;
+  readonly isReadOnly?: boolean;
 }
 
 const O_PATH = 0o10000000;

@@ -39,6 +39,7 @@ export interface ExecuteRequest {
   readonly readIntervalMs: number;
   readonly allowedPaths: readonly string[];
   readonly limits?: Limits | undefined;
+  readonly readOnlyPaths: readonly string[];
 }
 
 export interface Limits {

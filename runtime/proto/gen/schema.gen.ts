@@ -22,6 +22,7 @@ export const schema: Schema = {
       {"number":16,"name":"readIntervalMs","type":"uint32"},
       {"number":17,"name":"allowedPaths","type":"string","repeated":true},
       {"number":20,"name":"limits","type":"message","of":"Limits"},
+      {"number":21,"name":"readOnlyPaths","type":"string","repeated":true},
     ],
     Limits: [
       {"number":1,"name":"memory","type":"int64"},
