@@ -24,7 +24,7 @@ const failures = {
     "Check that the interpreter or command exists in the Runtime's image.",
   ],
   InstallFailed: [
-    "The function's dependencies could not be installed.",
+    "The dependencies could not be installed.",
     "The message ends with the installer's output, and the Run's log has all of it. Check the names and versions of the packages, that the Runtime's image has pip or npm, and that the Pod can reach the package index.",
   ],
   ExitNonZero: ["The program exited with a non-zero exit code.", "Read the Run's logs."],
@@ -132,6 +132,10 @@ const waiting = {
 
 const runProgress = {
   Completed: ["The program exited with code 0.", "No action is needed."],
+  InstallingDependencies: [
+    "The Pod is installing the project's dependencies. The timeout of the Run or step starts afterwards.",
+    "Later runs on the same Pod reuse the installation.",
+  ],
   TakenBack: [
     "The assigned Pod did not accept the Run in time, so the Run will be scheduled again.",
     "Check the logs of the Pod's runtimed container.",

@@ -25,6 +25,9 @@ export function referencesOf({ spec }: Pick<Run, "spec">): readonly Reference[] 
   for (const [index, { valueFrom }] of (spec.env ?? []).entries()) {
     if (valueFrom) found.push(...referencesIn(valueFrom, `spec.env[${index}].valueFrom`));
   }
+  for (const [index, { valueFrom }] of (spec.install?.env ?? []).entries()) {
+    if (valueFrom) found.push(...referencesIn(valueFrom, `spec.install.env[${index}].valueFrom`));
+  }
   return found;
 }
 

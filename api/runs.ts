@@ -132,11 +132,24 @@ export function withExcused(
 
 /**
  * Returns the deadline of a Run's attempt, in milliseconds since the epoch. Returns undefined if the Run has no timeout or has
- * not been claimed.
+ * not been claimed. An installation has its own timeout, so the deadline is also undefined until it has ended.
  */
 export function deadlineOf({ spec, status }: Pick<Run, "spec" | "status">): number | undefined {
-  const [timeout, start] = [timeoutOf(spec), parseTime(status?.startTime)];
-  return timeout === undefined || start === undefined ? undefined : start + timeout;
+  const timeout = timeoutOf(spec);
+  const start = parseTime(status?.startTime);
+  if (timeout === undefined || start === undefined || isInstalling(status)) return undefined;
+  return start + installMsOf(status) + timeout;
+}
+
+/** Whether the Run is installing its dependencies, or is waiting for another Run that installs them. */
+export const isInstalling = (status: { readonly reason?: string } | undefined): boolean =>
+  status?.reason === "InstallingDependencies";
+
+/** Returns how long the current attempt took to get its dependencies, or 0 if the Pod already had them. */
+export function installMsOf(status: Run["status"]): number {
+  const start = parseTime(status?.startTime);
+  const end = parseTime(status?.installedTime);
+  return start === undefined || end === undefined ? 0 : end - start;
 }
 
 /** Returns the delay in milliseconds after the given attempt (counted from 1) fails. The delay doubles each time. */

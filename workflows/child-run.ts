@@ -52,6 +52,7 @@ export interface ChildRunInput extends ValueOrigins {
   /** For a step of an Action, the names of the variables that the calling step sets. */
   readonly ownAbove?: Iterable<string> | undefined;
   readonly artifactInputs?: readonly RunArtifactInput[];
+  readonly install?: RunSpec["install"];
 }
 
 export type ChildRunResult =
@@ -104,6 +105,7 @@ export function childRun(input: ChildRunInput): ChildRunResult {
       },
     },
     ...(inputs.length === 0 ? {} : { artifactInputs: [...inputs] }),
+    ...(input.install && { install: input.install }),
     ...(variables.length === 0 ? {} : { env: variables }),
   });
   return { ok: true, run };

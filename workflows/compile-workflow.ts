@@ -15,6 +15,7 @@ import { following } from "./follow-uses.ts";
 import { buildGraph } from "./graph.ts";
 import { checkIdentifiers } from "./identifiers.ts";
 import { compileInputs } from "./inputs.ts";
+import { jobInstallErrors } from "./install.ts";
 import { artifactDeclarations, compileArtifactOutputs } from "./passed-artifacts.ts";
 import { plainJobs } from "./plain/jobs.ts";
 import { plainTriggers } from "./plain/triggers.ts";
@@ -118,7 +119,7 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
     const job = jobs[id];
     if (job === undefined) continue;
     const { plan, errors: problems } = yield* compileJob(id, job, context);
-    errors.push(...problems, ...jobSourceErrors(source, plan));
+    errors.push(...problems, ...jobSourceErrors(source, plan), ...jobInstallErrors({ source }, plan));
     errors.push(...valueFromErrors({ ...plan, steps: stepsOf(plan) }, plan.path, env));
     plans.set(id, withMaskedKeys(plan, env, errors));
   }

@@ -3,6 +3,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { GithubCaller, WorkflowGithub } from "#api/kinds/github.ts";
 import type { Approvers, JobBatch, JobSpec } from "#api/kinds/job.ts";
+import type { RunInstall } from "#api/kinds/run.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { RetryRules } from "#api/runs.ts";
@@ -225,6 +226,7 @@ export type GithubPlan = Omit<WorkflowGithub, "workflow"> & { readonly workflow:
 /** The files that the jobs of a workflow start with. */
 export interface SourcePlan {
   readonly artifact?: ArtifactRef;
+  readonly install?: RunInstall;
 }
 
 /** A compiled workflow. Keep it as long as its source spec. */

@@ -9,6 +9,7 @@ import { forbidden, invalid, required } from "#api/validation/rule.ts";
 import { type StoreOwner, unreadable } from "./artifacts.ts";
 import { builtinInfo } from "./built-in-actions.ts";
 import { type FieldError, under } from "./field-error.ts";
+import { compileInstall } from "./install.ts";
 import { callOf, type JobPlan, type SourcePlan, type StepPlan, stepsOf, type WorkflowPlan } from "./plan.ts";
 
 /** @param specPath the path of the Workflow's spec */
@@ -31,7 +32,8 @@ export function compileSource(
   } else if (artifact.type !== "Directory") {
     errors.push(invalid(under(at, "artifact", "type"), "the source is not a directory", "Set path to a folder."));
   }
-  return { ...(artifact && { artifact }) };
+  const install = source.install && compileInstall(source.install, under(at, "install"), errors);
+  return { ...(artifact && { artifact }), ...(install && { install }) };
 }
 
 /** A called Workflow gets only the source that it declares. */

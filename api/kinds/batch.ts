@@ -67,6 +67,7 @@ export const batchWork = {
   env: run.env,
   // Every chunk has a copy of this list.
   artifactInputs: { ...run.artifactInputs, maxItems: 32 } as typeof run.artifactInputs,
+  install: run.install,
   resources: run.resources,
   priority: run.priority,
 };

@@ -23,6 +23,7 @@ const maxOldRevisions = 20;
 /** Fields of a Run that a replica cannot have. The schema keeps them so that they are rejected instead of dropped. */
 const rejectedFields = {
   workspace: "a Function cannot use a workspace; remove the field, or create a Run",
+  install: "a Function installs the dependencies in its source; see mode.function.installDependencies",
   timeout: "replicas run until they are replaced; to limit each call, set mode.function.callTimeout",
   termination: "the controller terminates replicas; set spec.replicas to 0 to stop all of them",
   paused: "only a session can be paused; set spec.replicas to 0 to stop all replicas",

@@ -185,6 +185,25 @@ export const RunArtifactInput = Type.Object({
 });
 export type RunArtifactInput = Static<typeof RunArtifactInput>;
 
+export const RunInstall = Type.Object(
+  {
+    language: Enum(["python"], { description: "Language whose dependencies are installed." }),
+    timeout: Type.Optional(Duration("Maximum duration of the installation. Defaults to 10m.")),
+    env: Type.Optional(
+      ListMap(EnvVar, ["name"], {
+        description:
+          "Environment variables for the installer, such as `PIP_INDEX_URL`. The program does not receive them.",
+        maxItems: 32,
+      }),
+    ),
+  },
+  {
+    description:
+      "Installs the dependencies in the `requirements.txt` or `pyproject.toml` of the `initial` artifact input. Tasks with the same dependencies share one installation on each Pod.",
+  },
+);
+export type RunInstall = Static<typeof RunInstall>;
+
 export const RetryPolicy = Type.Object(
   {
     maxAttempts: Type.Optional(
@@ -254,6 +273,7 @@ export const RunSpec = Type.Object(
     artifactInputs: Type.Optional(
       AtomicList(RunArtifactInput, { description: "Artifacts to download before the program starts.", maxItems: 1025 }),
     ),
+    install: Type.Optional(RunInstall),
     affinity: Type.Optional(
       Type.Object(
         {
@@ -347,6 +367,7 @@ export const RunSpec = Type.Object(
         "mode",
         "workspace",
         "artifactInputs",
+        "install",
         "affinity",
         "resources",
         "isolation",
@@ -437,6 +458,11 @@ export const RunStatus = Type.Object(
       AtomicList(RunAttempt, { description: "History of finished attempts, with the most recent last.", maxItems: 10 }),
     ),
     startTime: Type.Optional(Time("Time at which the current attempt started.")),
+    installedTime: Type.Optional(
+      Time(
+        "Time at which the current attempt finished waiting for `spec.install`. If set, `spec.timeout` counts from this time.",
+      ),
+    ),
     completionTime: Type.Optional(Time("Time at which the Run finished.")),
     nextAttemptTime: Type.Optional(Time("Earliest time at which the next attempt can be scheduled.")),
     duration: Type.Optional(Type.String({ description: "Duration of the last attempt.", maxLength: 32 })),

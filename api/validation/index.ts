@@ -20,7 +20,16 @@ import { functionRules, inTemplate, templateAsRun } from "./function.ts";
 import { checkImmutable } from "./immutable.ts";
 import { checkName } from "./name.ts";
 import type { Rule } from "./rule.ts";
-import { runCache, runDurations, runEnvironment, runIsolation, runPaths, runResources, runSharing } from "./run.ts";
+import {
+  runCache,
+  runDurations,
+  runEnvironment,
+  runInstall,
+  runIsolation,
+  runPaths,
+  runResources,
+  runSharing,
+} from "./run.ts";
 import { runAffinity } from "./run-affinity.ts";
 import { runFunction } from "./run-function.ts";
 import { runSource } from "./run-source.ts";
@@ -52,6 +61,7 @@ const runRules: readonly Rule<Run>[] = [
   runIsolation,
   runSharing,
   runCache,
+  runInstall,
   runChunk,
 ];
 const runtimeRules: readonly Rule<Runtime>[] = [

@@ -1,6 +1,6 @@
 import { isReservedVariable } from "../environment.ts";
 import type { FieldError } from "../field-error.ts";
-import { initialPath } from "../initial-input.ts";
+import { initialInputOf, initialPath } from "../initial-input.ts";
 import type { Run, RunArtifactInput } from "../kinds/run.ts";
 import { checkRelativePath, overlappingPaths, withoutDotPrefix } from "../paths.ts";
 import { checkAmounts, checkLimits } from "./amounts.ts";
@@ -14,18 +14,35 @@ export const runDurations: Rule<Run> = ({ spec }) => [
 ];
 
 /** kruntimes would silently overwrite a user's value for a reserved variable. */
-export const runEnvironment: Rule<Run> = ({ spec }) =>
-  (spec.env ?? []).flatMap(({ name }, index) =>
+export const runEnvironment: Rule<Run> = ({ spec }) => checkVariables("spec.env", spec.env);
+
+const checkVariables = (path: string, env: Run["spec"]["env"] = []): FieldError[] =>
+  env.flatMap(({ name }, index) =>
     isReservedVariable(name)
       ? [
           forbidden(
-            `spec.env[${index}].name`,
+            `${path}[${index}].name`,
             `${name} is reserved for kruntimes`,
             "Choose another name. HOME, TMPDIR and names that begin with KRUNTIME_ are reserved.",
           ),
         ]
       : [],
   );
+
+export const runInstall: Rule<Run> = ({ spec }) => {
+  const { install, mode } = spec;
+  if (install === undefined) return [];
+  if (mode?.function !== undefined || mode?.session !== undefined)
+    return [forbidden("spec.install", "only a script or a command can use install", "Remove the field.")];
+  if (initialInputOf(spec) === undefined) {
+    const advice = "Add the project's directory as the first artifact input, with `initial: true`.";
+    return [required("spec.artifactInputs", "install requires an initial artifact input", advice)];
+  }
+  return [
+    ...checkDuration("spec.install.timeout", install.timeout),
+    ...checkVariables("spec.install.env", install.env),
+  ];
+};
 
 /** A Run with a dedicated Pod cannot share anything with other Runs. */
 export const runIsolation: Rule<Run> = ({ spec }) =>

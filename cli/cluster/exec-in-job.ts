@@ -1,4 +1,6 @@
 /** `krt workflow exec` creates an ordinary Run in a job's workspace, so admission checks the user's `use` permission. */
+import { initialInputOf } from "#api/initial-input.ts";
+import type { RunSpec } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels, workflowSecrets } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
@@ -44,10 +46,14 @@ export async function execInJob(
       why,
       "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod. They are deleted earlier if other work needs the disk space. To keep files longer, store them as artifacts.",
     );
+  const stepSpec = await specOfSteps(steps, cluster);
+  const maskedKeys = stepSpec?.mode?.task?.shared?.maskedKeys;
+  const project = stepSpec && initialInputOf(stepSpec);
   const spec = {
     runtime: found.spec.runtime,
     workspace: { name },
-    mode: { task: { args, shared: { maskedSecret: workflowSecrets, ...(await masksOf(steps, cluster)) } } },
+    mode: { task: { args, shared: { maskedSecret: workflowSecrets, ...(maskedKeys && { maskedKeys }) } } },
+    ...(project && stepSpec.install && { install: stepSpec.install, artifactInputs: [project] }),
     ...(timeout !== undefined && { timeout: formatDuration(timeout) }),
   };
   const metadata = {
@@ -58,15 +64,16 @@ export async function execInJob(
   return followRun(await createRun({ metadata, spec }, cluster), cluster);
 }
 
-/** The command masks the same values as the job's steps, which all have the same list. */
-async function masksOf(steps: readonly StepStatus[], { client, namespace }: ClusterContext) {
+/** The command gets the masks of the job's steps, and the packages of its scripts. Built-in actions have no packages. */
+async function specOfSteps(steps: readonly StepStatus[], { client, namespace }: ClusterContext) {
+  let spec: RunSpec | undefined;
   for (const { runName: name } of steps.flatMap((step) => step.steps ?? [step])) {
     const run = name === undefined ? undefined : await orNothing(client.of(runs).get({ name, namespace }));
     if (run === undefined) continue;
-    const maskedKeys = run.spec.mode?.task?.shared?.maskedKeys;
-    return maskedKeys && { maskedKeys };
+    spec = run.spec;
+    if (spec.install !== undefined || initialInputOf(spec) === undefined) break;
   }
-  return undefined;
+  return spec;
 }
 
 function selectJob({ metadata, status }: WorkflowRun, wanted: string | undefined): [string, JobStatus] {

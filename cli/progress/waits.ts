@@ -2,6 +2,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { adviceFor } from "#api/reason-advice.ts";
+import { isInstalling } from "#api/runs.ts";
 import { conditionOf } from "#kube/builtin.ts";
 import { lackOf } from "#sdk/workflows/tree-model.ts";
 import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
@@ -11,8 +12,9 @@ import type { Wait } from "./view.ts";
 /** A wait is shown only after this long, because Pods normally need a second or two to start. */
 export const longWaitMs = 5000;
 
-/** Whether a Run is waiting to be scheduled, even if the scheduler has not reported a reason. */
-export const isWaiting = ({ status }: Run): boolean => (status?.phase ?? "Pending") === "Pending";
+/** Whether a Run is waiting for its dependencies, or to be scheduled. The scheduler may not have given a reason. */
+export const isWaiting = ({ status }: Run): boolean =>
+  (status?.phase ?? "Pending") === "Pending" || isInstalling(status);
 
 /** Returns the waiting Runs that have a reason. The scheduler reports some reasons only after a delay. */
 export function waitsOf(runs: Iterable<Run>, runtimes: Iterable<Runtime>, many: boolean, used?: UsedRuns): Wait[] {
@@ -21,7 +23,7 @@ export function waitsOf(runs: Iterable<Run>, runtimes: Iterable<Runtime>, many: 
   for (const run of runs) {
     const { reason, message } = run.status ?? {};
     if (!isWaiting(run) || reason === undefined) continue;
-    const problem = problemOf(byName.get(keyOf(run, run.spec.runtime)));
+    const problem = isInstalling(run.status) ? undefined : problemOf(byName.get(keyOf(run, run.spec.runtime)));
     const sentences = [message, problem ?? adviceFor(reason)].filter((one) => one !== undefined && one !== "");
     waits.push({ label: labelOf(run, many, used), reason, text: sentences.join(". ") });
   }

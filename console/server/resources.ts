@@ -37,7 +37,7 @@ export function trimForList(resource: Watchable, object: KubeObject): KubeObject
   }
   if (resource === "runs") {
     const { spec, status } = object as Run;
-    const { source: _source, env: _env, artifactInputs: _inputs, ...restOfSpec } = spec;
+    const { source: _source, env: _env, artifactInputs: _inputs, install: _install, ...restOfSpec } = spec;
     const { outputs: _outputs, artifactRefs: _refs, ...restOfStatus } = status ?? { phase: "Pending" as const };
     return { ...object, metadata, spec: restOfSpec, status: restOfStatus } as KubeObject;
   }

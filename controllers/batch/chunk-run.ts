@@ -79,7 +79,7 @@ export function buildChunk(
         ownerReferences: [{ apiVersion, kind: batches.kind, name, uid, controller: true }],
       },
       spec: {
-        ...only(spec, "runtime", "source", "env", "artifactInputs", "resources", "priority"),
+        ...only(spec, "runtime", "source", "env", "artifactInputs", "install", "resources", "priority"),
         mode: { task: { ...only(spec, "args", "entrypoint"), chunk } },
       },
     };

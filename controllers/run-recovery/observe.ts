@@ -1,6 +1,6 @@
 import { longestGracePeriod } from "#api/grace-period.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
+import { installMsOf, isInstalling, retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
 import { describeEnd, hasEnded, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { isEvicted } from "#kube/pod-disruption.ts";
@@ -73,5 +73,6 @@ function silent(seen: Seen & ReconcileTime, status: RunFields): Lost | undefined
 function silenceDeadline({ run, pod, runningSince }: Seen, status: RunFields): number | undefined {
   const timeout = timeoutOf(run.spec);
   if (status.endpoint !== undefined || runningSince === undefined || timeout === undefined) return undefined;
-  return runningSince + timeout + longestGracePeriod([pod]) + silenceMs;
+  if (isInstalling(run.status)) return undefined;
+  return runningSince + installMsOf(run.status) + timeout + longestGracePeriod([pod]) + silenceMs;
 }

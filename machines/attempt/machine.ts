@@ -170,7 +170,8 @@ const statechart = base.createStateConfig({
                 "The program is running or may have started. Its processes are stopped before any result is reported.",
               states: {
                 Starting: {
-                  description: "The agent is asking the executor to start the program.",
+                  description:
+                    "The agent is installing any missing dependencies, and asking the executor to start the program.",
                   on: {
                     STARTED: {
                       target: "Executing",
@@ -219,6 +220,7 @@ const statechart = base.createStateConfig({
                     reason: [
                       "StartFailed",
                       "InstallFailed",
+                      "SecretNotAvailable",
                       "AttemptLost",
                       "OutOfMemory",
                       "PodOutOfMemory",

@@ -5,7 +5,7 @@ import type { RunUsage } from "#api/kinds/limits.ts";
 import { type RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import { limitReasons } from "#api/limits.ts";
 import type { RunFailureReason, WaitingReason } from "#api/reasons.ts";
-import { isRetried, type Retry, withExcused } from "#api/runs.ts";
+import { isInstalling, isRetried, type Retry, withExcused } from "#api/runs.ts";
 import { jsonEqual } from "#util/json.ts";
 import { flatten } from "../lib/flatten.ts";
 import type { StoredTypes } from "../lib/meta.ts";
@@ -31,6 +31,10 @@ export type RunEvent =
   | { type: "HAND_BACK"; message: string; now: number }
   /** Agent: the attempt begins. */
   | { type: "CLAIM"; now: number }
+  /** Agent: the Pod does not have the dependencies of `spec.install` yet. */
+  | { type: "INSTALL"; now: number }
+  /** Agent: the Pod has them now. */
+  | { type: "INSTALLED"; now: number }
   /** Agent: exit code 0, outputs read, artifacts stored. */
   | {
       type: "SUCCEED";
@@ -112,6 +116,10 @@ const base = setup({
       status.reason !== "ResumeFailed" || status.observedGeneration !== generation,
     /** The Run is a session that was paused, and has not been Ready since. */
     isResuming: ({ context }) => context.status.snapshot !== undefined,
+    /** The status reports an installation. */
+    isInstalling: ({ context }) => isInstalling(context.status),
+    /** The status does not report an installation. */
+    isNotInstalling: ({ context }) => !isInstalling(context.status),
     /** It was assigned to a Pod at least once. */
     wasScheduled: ({ context }) => (context.status.assignmentEpoch ?? 0) > 0,
   },
@@ -237,6 +245,19 @@ const statechart = base.createStateConfig({
           actions: write(updates.succeed),
           description: "The program exited with code 0, and its outputs and artifacts are stored.",
           meta: { writer: "agent", reason: "Completed" },
+        },
+        INSTALL: {
+          guard: "isNotInstalling",
+          actions: write(updates.beginInstall),
+          description:
+            "The Run installs its dependencies, or waits for another Run that installs them. spec.timeout does not apply.",
+          meta: { writer: "agent", reason: "InstallingDependencies" },
+        },
+        INSTALLED: {
+          guard: "isInstalling",
+          actions: write(updates.endInstall),
+          description: "The dependencies are installed. spec.timeout counts from now.",
+          meta: { writer: "agent" },
         },
         CHECKPOINT: {
           actions: write(updates.checkpoint),

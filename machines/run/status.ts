@@ -69,6 +69,14 @@ export function claim(fields: RunFields, { now }: { now: number }): RunFields {
   return { ...fields, attempt: (fields.attempt ?? 0) + 1, startTime: timestamp(now) };
 }
 
+export function beginInstall(fields: RunFields): RunFields {
+  return { ...fields, reason: "InstallingDependencies", message: "installing the Python dependencies on the Pod" };
+}
+
+export function endInstall(fields: RunFields, { now }: { now: number }): RunFields {
+  return { ...withoutWaitReason(fields), installedTime: timestamp(now) };
+}
+
 /** Returns the Run from Scheduled to Pending without using up an attempt. The epoch is kept, so that the next epoch is higher. */
 export function unassign(fields: RunFields, { reason, message }: { reason: Reason; message: string }): RunFields {
   return { ...withoutAssignment(fields), reason, message: clip(message) };
@@ -186,7 +194,7 @@ function withoutWaitReason(fields: RunFields): RunFields {
 }
 
 function withoutAssignment(fields: RunFields): RunFields {
-  const { assignedPod: _pod, assignedPodUID: _uid, ...rest } = withoutWaitReason(fields);
+  const { assignedPod: _pod, assignedPodUID: _uid, installedTime: _time, ...rest } = withoutWaitReason(fields);
   return rest;
 }
 

@@ -14,8 +14,10 @@ import { errorMessage } from "#util/error-message.ts";
 import { AttemptRunner, type RunnerContext } from "./attempts/attempt-runner.ts";
 import { fits } from "./attempts/capacity.ts";
 import { killAttempt } from "./attempts/execute.ts";
+import { Installations } from "./dependencies/cache.ts";
 import type { AgentDeps } from "./deps.ts";
 import { ExecutorCalls } from "./executor-calls.ts";
+import { PackageMemory } from "./packages/memory.ts";
 import { createRemovalCheck } from "./removal-check.ts";
 import { type RunModeDeps, runModes } from "./run-modes.ts";
 import { Semaphore } from "./semaphore.ts";
@@ -109,12 +111,23 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   };
   const workspaces = new Workspaces(deps, view);
   const disk = new DiskSpace(deps);
-  const diskReporter = new DiskReporter(deps, view);
+  const installations = new Installations(deps, (name) => {
+    const workspace = view.get(name);
+    return workspace && isOver(workspace);
+  });
+  const diskReporter = new DiskReporter(deps, view, installations);
   const reclaim = store && createReclaimer(clock, () => sweepFullStore(sweeperDeps(store), life.signal), life.signal);
   keeper?.setReclaim(reclaim);
   const context: RunnerContext = {
     deps,
-    pools: { clone: new Semaphore(clones), transfer: new Semaphore(transfers), disk, reclaim },
+    pools: {
+      clone: new Semaphore(clones),
+      transfer: new Semaphore(transfers),
+      disk,
+      reclaim,
+      installations,
+      packages: new PackageMemory(),
+    },
     workspaces,
     life: life.signal,
     isLeaving: () => draining,

@@ -11,8 +11,10 @@ import type { References } from "#runtime/references/port.ts";
 import type { GitFetcher } from "#runtime/source/port.ts";
 import type { ArtifactStore, CacheStore } from "#stores/port.ts";
 import type { CacheKeeper } from "./caches/cache-keeper.ts";
+import type { Installations } from "./dependencies/cache.ts";
 import type { TokenIssuer } from "./identity/token-issuer.ts";
 import type { LogKeeper } from "./logs/log-keeper.ts";
+import type { PackageMemory } from "./packages/memory.ts";
 import type { Semaphore } from "./semaphore.ts";
 import type { DiskSpace } from "./storage/disk-space.ts";
 import type { Reclaim } from "./storage/reclaimer.ts";
@@ -91,6 +93,8 @@ export interface Pools {
   readonly clone: Semaphore;
   readonly transfer: Semaphore;
   readonly disk: DiskSpace;
+  readonly installations: Installations;
+  readonly packages: PackageMemory;
   /** Sweeps the store after a transfer has found it full. Absent when the Runtime has no artifactStore. */
   readonly reclaim?: Reclaim | undefined;
 }

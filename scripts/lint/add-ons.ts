@@ -51,7 +51,6 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "lib/serving/functions/",
     "local/functions.ts",
     "machines/function",
-    "runtime/agent/dependencies/",
     "runtime/agent/functions/",
     "runtime/agent/handlers/",
     "sdk/typescript/functions/",

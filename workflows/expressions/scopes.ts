@@ -41,6 +41,8 @@ export function workflowScopes(inputs: readonly string[], jobs: readonly NeededJ
   };
 }
 
+export const installScope: Scope = scope("source.install.env", {});
+
 export const scheduleScope: Scope = scope("a schedule's inputs", { run: scheduledRunContext });
 
 /** The scopes of the steps in a job or an Action. */

@@ -1,6 +1,7 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { type Reference, referenceKey, unlistedErrors } from "#api/references.ts";
 import { type FieldError, under } from "../field-error.ts";
+import { installReferences } from "../install.ts";
 import type { JobPlan, WorkflowPlan } from "../plan.ts";
 import { referencesOfJob } from "./references.ts";
 
@@ -28,7 +29,8 @@ function referencesOfPlan(plan: WorkflowPlan, visited: Set<string>): RuntimeRefe
     const { work } = job;
     if (work.kind !== "workflow") {
       const runtime = literalRuntime(work);
-      return runtime ? referencesOfJob(job, plan.env).map((reference) => ({ ...reference, runtime })) : [];
+      const references = [...referencesOfJob(job, plan.env), ...installReferences(plan, job)];
+      return runtime ? references.map((reference) => ({ ...reference, runtime })) : [];
     }
     if (work.plan === undefined || visited.has(work.workflow)) return [];
     visited.add(work.workflow);

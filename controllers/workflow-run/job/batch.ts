@@ -14,6 +14,7 @@ import { embeddedValues } from "#workflows/embedded-values.ts";
 import { scriptVariables } from "#workflows/env.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
+import { installOf } from "#workflows/install.ts";
 import type { batchOutputs } from "#workflows/jobs/batch.ts";
 import type { BatchWork } from "#workflows/plan.ts";
 import { runtimeName } from "#workflows/runtime-name.ts";
@@ -86,6 +87,7 @@ function buildBatch(
   const mismatch = checkSourceStore(context, found && { name: runtime.value, spec: found.spec });
   if (mismatch !== undefined) return { ok: false, ...mismatch };
   const artifactInputs = sourceInputs(context);
+  const install = installOf(context.plan, context.job);
   const shell = work.pipefail && language === "bash" ? language : undefined;
   const compiled = compileScript({ text: work.run, expressions: [] }, language, "batch.run", { shell });
   if (!compiled.ok) return { ok: false, message: formatErrors(compiled.errors) };
@@ -101,6 +103,7 @@ function buildBatch(
       runtime: runtime.value,
       source: { inline: compiled.script.source },
       ...(artifactInputs.length > 0 && { artifactInputs }),
+      ...(install && { install }),
       ...(items && { items }),
       ...(variables.length > 0 && { env: variables }),
     },

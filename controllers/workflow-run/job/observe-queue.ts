@@ -2,6 +2,7 @@
 import { deadlineOf } from "#api/job-times.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
+import { installMsOf, isInstalling } from "#api/runs.ts";
 import { whyNeverFits } from "#api/runtimes.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { pausesTimeout, type QueueFacts } from "#machines/job/queue.ts";
@@ -55,13 +56,17 @@ const hasHadPod = (context: JobContext, run: Run): boolean =>
 export function actionDeadline(context: StepContext): number | undefined {
   const { step, stepStatus, jobStatus } = context;
   if (step.timeoutMs === undefined) return undefined;
+  const runs = (stepStatus.steps ?? []).map((inner) => runOf(context, inner)?.status);
+  // An installation has its own timeout.
+  if (runs.some(isInstalling)) return undefined;
+  const timeoutMs = runs.reduce((sum, status) => sum + installMsOf(status), step.timeoutMs);
   const first = stepsOfAttempt(jobStatus).find(({ runName }) => runName !== undefined)?.runName;
   const containsFirst = first !== undefined && stepStatus.steps?.some(({ runName }) => runName === first);
-  if (!containsFirst || stepStatus.startTime === undefined) return deadlineOf(stepStatus, step.timeoutMs);
+  if (!containsFirst || stepStatus.startTime === undefined) return deadlineOf(stepStatus, timeoutMs);
   // Steps advance before their job, which may be about to record the wait.
   const queue = observeQueue(context, jobStatus);
   if (queue !== undefined && pausesTimeout(queue)) return undefined;
-  return deadlineOf({ ...jobStatus, startTime: stepStatus.startTime }, step.timeoutMs);
+  return deadlineOf({ ...jobStatus, startTime: stepStatus.startTime }, timeoutMs);
 }
 
 /** Returns the scripts and gates that have begun in this attempt. The steps that a Retry has kept ended before it. */

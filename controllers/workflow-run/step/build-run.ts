@@ -1,6 +1,7 @@
 import { resolveArtifacts } from "#workflows/artifacts.ts";
 import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/child-run.ts";
 import type { ContextValues } from "#workflows/expressions/evaluate.ts";
+import { installOf } from "#workflows/install.ts";
 import { literalValues } from "#workflows/literal-values.ts";
 import { chainOf, type StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
@@ -92,5 +93,6 @@ export function buildRun(context: StepContext): ChildRunResult {
     env: { ...inherited.env, ...env.env },
     ownAbove: parent?.env.keys(),
     artifactInputs: listed,
+    install: installOf(context.plan, job),
   });
 }

@@ -1,4 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
+import { isInstalling } from "#api/runs.ts";
 import { whyNeverFits } from "#api/runtimes.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { StepEvent, stepMachine } from "#machines/step/machine.ts";
@@ -135,7 +136,9 @@ function observeProgress(context: StepContext, run: Run) {
     startTime: startTime ?? run.metadata.creationTimestamp ?? timestamp(since),
     ...(startTime !== undefined && context.jobStatus.queuedSince !== undefined && { hasLeftQueue: true }),
     ...(attempt !== undefined && attempt > 1 && { attempt }),
-    ...(waits ? { reason, ...(message === undefined ? {} : { message }) } : {}),
+    ...((waits || isInstalling(run.status)) && reason !== undefined
+      ? { reason, ...(message === undefined ? {} : { message }) }
+      : {}),
     // The scheduler only sees a workspace that is lost or missing.
     ...(waits && isMoving(context) && { reason: "WorkspaceInTransfer", message: moving }),
     ...(failing !== undefined && { reason: "WorkspaceInTransfer", message: budgetOf(context).clip(failing) }),

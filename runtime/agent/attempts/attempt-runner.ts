@@ -60,8 +60,8 @@ export class AttemptRunner {
   /** Settles when the Run's files have been removed, or the removal has failed. */
   #removed: Promise<void> = Promise.resolve();
   #cancelTimeout: Cancel | undefined;
-  /** The value of `spec.timeout` for which the timer was set. The timeout of a session can change. */
-  #timeout: string | undefined;
+  /** The time for which the timer was set. A session can change its timeout, and an installation postpones it. */
+  #deadline: number | undefined;
   #killCause: "cancelled" | "timed-out" = "cancelled";
   /** Replaces the Runtime's grace period after an interruption, because the Pod may have less time left. */
   #graceMs: number | undefined;
@@ -76,7 +76,7 @@ export class AttemptRunner {
 
   constructor(run: Run, context: RunnerContext) {
     this.runUid = run.metadata.uid;
-    this.#timeout = run.spec.timeout;
+    this.#deadline = killDeadlineOf(run);
     this.epoch = run.status?.assignmentEpoch ?? 0;
     this.requests = requestsOf(run.spec) ?? {};
     const deps = { ...context.deps, ...context.deps.volumeOf?.(run) };
@@ -175,7 +175,7 @@ export class AttemptRunner {
       return;
     }
     this.#attempt.run = run;
-    if (run.spec.timeout !== this.#timeout && run.status?.startTime !== undefined) this.#armTimeout();
+    if (this.#hasNewDeadline) this.#armTimeout();
     const { termination } = run.spec;
     if (termination === undefined) {
       this.mode.host?.noteChange();
@@ -210,6 +210,7 @@ export class AttemptRunner {
     this.#snapshot = next.snapshot;
     for (const effect of next.effects) this.#perform(effect);
     if (event.type === "CLAIMED") this.#cancel();
+    if (event.type === "STARTED" && this.#hasNewDeadline) this.#armTimeout();
     // The statechart must receive STARTED before it can accept the program's exit.
     if (event.type === "STARTED") this.#followProgram();
     if (event.type === "STARTED" || this.done) this.#opened.resolve();
@@ -317,13 +318,19 @@ export class AttemptRunner {
     return { type: "CLAIMED" };
   }
 
+  get #hasNewDeadline(): boolean {
+    return this.run.status?.startTime !== undefined && killDeadlineOf(this.run) !== this.#deadline;
+  }
+
   #armTimeout(): void {
     const { clock } = this.#context.deps;
-    this.#timeout = this.run.spec.timeout;
     this.#cancelTimeout?.();
     const deadline = killDeadlineOf(this.run);
+    this.#deadline = deadline;
     if (deadline === undefined) return;
-    this.#cancelTimeout = clock.after(Math.max(0, deadline - clock.now()), () => this.#timeOut());
+    this.#cancelTimeout = clock.after(Math.max(0, deadline - clock.now()), () =>
+      this.#hasNewDeadline ? this.#armTimeout() : this.#timeOut(),
+    );
   }
 
   #timeOut(): void {

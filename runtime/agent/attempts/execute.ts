@@ -141,7 +141,9 @@ export async function nextExecutor(
 
 async function exitOf(executor: ExecutorClient, id: ExecutionId): Promise<ExecutionExit | undefined> {
   const listed = await executor.list();
-  return listed.find(({ runUid, attempt }) => runUid === id.runUid && attempt === id.attempt)?.exit;
+  const ofAttempt = listed.filter(({ runUid, attempt }) => runUid === id.runUid && attempt === id.attempt);
+  // A task can also have operations, which ran before its program.
+  return (ofAttempt.find(({ operation }) => operation === undefined) ?? ofAttempt[0])?.exit;
 }
 
 /**

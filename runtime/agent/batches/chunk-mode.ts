@@ -20,11 +20,13 @@ import { writeStatus } from "../attempts/attempt-status.ts";
 import { executeRequest, killAttempt } from "../attempts/execute.ts";
 import { type Prepared, sourceDirectory } from "../attempts/prepare.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
-import { installDependencies } from "../dependencies/install.ts";
-import { defaultInstallMs, loadFailure, maxAnswerBytes } from "../functions/create.ts";
+import { defaultInstallMs } from "../dependencies/installer.ts";
+import { loadFailure, maxAnswerBytes } from "../functions/create.ts";
 import { findHandler, withInstallation } from "../functions/handler.ts";
+import { installDependencies } from "../functions/install.ts";
 import type { WorkerPort } from "../functions/worker-port.ts";
 import { WorkerStarter } from "../functions/worker-starter.ts";
+import { providePackages } from "../packages/provide.ts";
 import { ChunkRunner } from "./chunk-runner.ts";
 import { combine } from "./combine.ts";
 import { ItemDirectories } from "./item-directories.ts";
@@ -68,7 +70,11 @@ async function runChunk(
   if (spec === undefined || batchUid === undefined) {
     return { type: "FAILED", reason: "StartFailed", message: "only the Runs of a Batch can have a chunk" };
   }
-  const { script, ...base } = executeRequest(deps, attempt, prepared);
+  const plain = executeRequest(deps, attempt, prepared);
+  const runsItems = spec.items?.artifact === undefined && spec.combine === undefined;
+  const provided = runsItems ? await providePackages(context, attempt, plain, signal) : plain;
+  if ("type" in provided) return provided;
+  const { script, ...base } = provided;
   const store = (position: number, segment: Segment) =>
     withStore(context, attempt.run, signal, async (opened) => {
       if (opened) await putSegment(opened, batchUid, firstSegmentOf(spec.number) + position, segment, signal);
@@ -179,7 +185,7 @@ async function itemsOf(context: AttemptContext, run: Run, spec: ChunkSpec, signa
 }
 
 async function programOf(
-  { deps, workers: port }: ChunkModeContext,
+  { deps, pools, workers: port }: ChunkModeContext,
   { run, layout, log, id }: Attempt,
   { handler, interpreter = [] }: ChunkSpec,
   { base, script }: { readonly base: ExecuteRequest; readonly script: string | undefined },
@@ -208,6 +214,15 @@ async function programOf(
     signal,
   });
   const identity = { pod: deps.self.podUid, source, env, artifactInputs };
-  const install = { ...deps, starter, directory, signal, identity, runUid: id.runUid, timeoutMs: defaultInstallMs };
+  const install = {
+    ...deps,
+    installations: pools.installations,
+    commands: starter,
+    directory,
+    signal,
+    identity,
+    runUid: id.runUid,
+    timeoutMs: defaultInstallMs,
+  };
   return handlerProgram(await installDependencies(found, install));
 }

@@ -1,17 +1,20 @@
 import { expect, test } from "vitest";
 import { runLayout } from "#files/layout.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
-import { installationDirectory, installOnce } from "./cache.ts";
+import { Installations } from "./cache.ts";
 
 function newPod() {
   let time = 0;
   const files = new MemoryFiles({ root: "/w", now: () => ++time });
+  const finished = new Map<string, boolean>();
+  const cache = new Installations({ files, diskUsage: async () => 100 }, (name) => finished.get(name));
   const directoryOf = (runUid: string) => runLayout(files.root, { runUid, attempt: 1 }).runDirectory;
   async function start(runUid: string, key: string, install = async () => {}, signal = new AbortController().signal) {
     await files.makeDirectory(directoryOf(runUid));
-    return (await installOnce(files, { key, runUid }, install, signal)) ? "reused" : "installed";
+    await cache.hold(key, { runUid, workspace: runUid }, signal);
+    return (await cache.installOnce(key, { install }, signal)) ? "reused" : "installed";
   }
-  return { files, start, end: (runUid: string) => files.remove(directoryOf(runUid)) };
+  return { files, cache, finished, start, end: (runUid: string) => files.remove(directoryOf(runUid)) };
 }
 
 test("Runs that start together share one installation", async () => {
@@ -24,8 +27,8 @@ test("Runs that start together share one installation", async () => {
 });
 
 test("a failed installation leaves no files, and the next Run installs again", async () => {
-  const { files, start } = newPod();
-  const directory = installationDirectory(files, "k");
+  const { files, cache, start } = newPod();
+  const directory = cache.directoryOf("k");
   const fail = () => files.makeDirectory(`${directory}/half`).then(() => Promise.reject(new Error("no index")));
   await expect(start("a", "k", fail)).rejects.toThrow("no index");
   expect(await files.stat(directory)).toBeUndefined();
@@ -49,13 +52,25 @@ test("a Run that waits for another Run's installation can be cancelled", async (
   expect(await first).toBe("installed");
 });
 
-test("installations in use are kept, and so are the four that were used last", async () => {
-  const { files, start, end } = newPod();
+test("installations in use are kept, and so are the most recently used that fit in the budget", async () => {
+  const { files, cache, start, end } = newPod();
+  cache.capacityBytes = 1600;
   await start("serving", "old");
   const keys = ["1", "2", "3", "4", "5", "1", "6"];
   for (const [index, key] of keys.entries()) await start(`r${index}`, key).then(() => end(`r${index}`));
   const kept = await files.list("/w/.kruntimes/dependencies", 10);
   expect(kept.map(({ name }) => name)).toEqual(["1", "3", "4", "5", "6", "old"]);
+});
+
+test("a workspace holds its installation between its Runs, until its users have finished", async () => {
+  const { cache, finished, start, end } = newPod();
+  finished.set("a", false);
+  await start("a", "k");
+  await end("a");
+  expect(await cache.evict("k")).toBe(false);
+  finished.set("a", true);
+  expect(await cache.evict("k")).toBe(true);
+  expect(await start("b", "k")).toBe("installed");
 });
 
 test("files and links that a program leaves in the cache are removed without being followed", async () => {

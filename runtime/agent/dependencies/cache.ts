@@ -1,94 +1,182 @@
 /**
- * Keeps installations on the Pod's volume, so that the Runs of one revision share an installation, and a function that scales from
- * zero does not install again. All state is in files, so it survives an agent restart.
+ * Keeps installations on the Pod's volume, so that Runs with the same dependencies share one. All state is in files,
+ * so it survives an agent restart. An entry has these paths:
+ *
+ * - `files/` is the installation, and the only path that a confined program can get access to.
+ * - `complete` is written last, and removed first.
+ * - `runs/UID` and `workspaces/NAME` are its users.
  */
 import { reservedDirectory } from "#api/paths.ts";
-import { runParents } from "#files/layout.ts";
+import { isDirectoryName, runParents, workspaceLayout } from "#files/layout.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 import { Semaphore } from "../semaphore.ts";
+import { overBudget, type UnusedInstallation } from "./budget.ts";
 
-/** The number of installations to keep that no Run uses. */
-const maxUnused = 4;
+export interface InstallationUser {
+  readonly runUid: string;
+  /** Keeps the installation between the Runs of this workspace, until the workspace gets a TTL or is deleted. */
+  readonly workspace?: string | undefined;
+}
+
+export interface InstallHooks {
+  /** Runs before the files of an interrupted installation are removed. */
+  prepare?(): Promise<void>;
+  /** Fills the empty directory. */
+  install(): Promise<void>;
+}
+
+/** Whether the users of a workspace have finished, or undefined if this Pod does not know the workspace. */
+type HasFinished = (workspace: string) => boolean | undefined;
+
+interface CacheDeps {
+  readonly files: Files;
+  readonly diskUsage?: (path: string) => Promise<number>;
+}
+
 const maxEntries = 10_000;
+/** Each use leaves a record, so the records of finished users are removed after this many uses. */
+const usesBetweenTrims = 100;
+const never = new AbortController().signal;
 
-const cacheOf = (files: Files) => `${files.root}/${reservedDirectory}/dependencies`;
+export class Installations {
+  /** The size of the volume. */
+  capacityBytes = Number.POSITIVE_INFINITY;
+  readonly #deps: CacheDeps;
+  readonly #hasFinished: HasFinished;
+  readonly #root: string;
+  readonly #sizes = new Map<string, number>();
+  readonly #locks = new Map<string, { readonly semaphore: Semaphore; holders: number }>();
+  #uses = 0;
 
-/** The directory of the installation with this key. */
-export const installationDirectory = (files: Files, key: string): string => `${cacheOf(files)}/${key}/files`;
+  constructor(deps: CacheDeps, hasFinished: HasFinished) {
+    this.#deps = deps;
+    this.#hasFinished = hasFinished;
+    this.#root = `${deps.files.root}/${reservedDirectory}/dependencies`;
+  }
 
-/**
- * Calls `install` with an empty directory, unless the installation is already complete. The installation is kept at least as long as
- * the Run's files.
- *
- * @returns whether an existing installation was used
- */
-export async function installOnce(
-  files: Files,
-  { key, runUid }: { readonly key: string; readonly runUid: string },
-  install: () => Promise<void>,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const entry = `${cacheOf(files)}/${key}`;
-  await exclusively(cacheOf(files), signal, async () => {
-    await files.makeDirectory(`${entry}/runs/${runUid}`);
-    await removeUnused(files);
-  });
-  return exclusively(entry, signal, async () => {
-    if ((await files.stat(`${entry}/complete`)) !== undefined) return true;
-    const directory = installationDirectory(files, key);
-    await files.remove(directory);
-    await files.makeDirectory(directory);
+  directoryOf(key: string): string {
+    return `${this.#root}/${key}/files`;
+  }
+
+  /**
+   * Keeps an installation for at least as long as the user's files exist.
+   *
+   * @returns whether the installation is complete
+   */
+  async hold(key: string, { runUid, workspace }: InstallationUser, signal: AbortSignal): Promise<boolean> {
+    const { files } = this.#deps;
+    await this.#exclusively(`${key}/users`, signal, async () => {
+      await files.makeDirectory(`${this.#root}/${key}/runs/${runUid}`);
+      if (workspace !== undefined) await files.makeDirectory(`${this.#root}/${key}/workspaces/${workspace}`);
+    });
+    if (++this.#uses % usesBetweenTrims === 0) this.#trim().catch(() => {}); // the next installation reports it
+    return this.#isComplete(key);
+  }
+
+  /**
+   * Completes an installation that the caller holds. If one caller fails or is stopped, the next caller starts over.
+   *
+   * @returns whether an existing installation was used
+   */
+  installOnce(key: string, hooks: InstallHooks, signal: AbortSignal): Promise<boolean> {
+    const { files } = this.#deps;
+    const directory = this.directoryOf(key);
+    return this.#exclusively(`${key}/files`, signal, async () => {
+      if (await this.#isComplete(key)) return true;
+      await hooks.prepare?.();
+      await this.#trim();
+      await files.remove(directory);
+      await files.makeDirectory(directory);
+      try {
+        await hooks.install();
+      } catch (error) {
+        await files.remove(directory).catch(() => {}); // the first error is the one to report
+        throw error;
+      }
+      await files.writeFile(`${this.#root}/${key}/complete`, new Uint8Array());
+      return false;
+    });
+  }
+
+  /** Returns the complete installations that nothing holds. Incomplete installations that nothing holds are removed. */
+  async unused(): Promise<UnusedInstallation[]> {
+    const { files, diskUsage } = this.#deps;
+    const unused: UnusedInstallation[] = [];
+    for (const { name: key } of await orDamaged(files.list(this.#root, maxEntries), [])) {
+      const usedAt = await this.#exclusively(`${key}/users`, never, () => this.#unusedSince(key));
+      if (usedAt === undefined) continue;
+      if (!(await this.#isComplete(key))) {
+        await this.evict(key);
+        continue;
+      }
+      const bytes = this.#sizes.get(key) ?? (await diskUsage?.(this.directoryOf(key))) ?? 0;
+      this.#sizes.set(key, bytes);
+      unused.push({ key, bytes, usedAt });
+    }
+    return unused;
+  }
+
+  /** @returns false if the installation has found a new user, and was therefore kept */
+  evict(key: string): Promise<boolean> {
+    const { files } = this.#deps;
+    return this.#exclusively(`${key}/users`, never, async () => {
+      if ((await this.#unusedSince(key)) === undefined) return false;
+      if (await this.#isComplete(key)) await files.remove(`${this.#root}/${key}/complete`);
+      await files.remove(`${this.#root}/${key}`);
+      this.#sizes.delete(key);
+      return true;
+    });
+  }
+
+  async #trim(): Promise<void> {
+    for (const key of overBudget(await this.unused(), this.capacityBytes)) await this.evict(key);
+  }
+
+  async #isComplete(key: string): Promise<boolean> {
+    return (await orDamaged(this.#deps.files.stat(`${this.#root}/${key}/complete`), undefined)) !== undefined;
+  }
+
+  /** Returns the time of the last use, or undefined if the installation is held. Removes outdated records of users. */
+  async #unusedSince(key: string): Promise<number | undefined> {
+    const { files } = this.#deps;
+    const entry = `${this.#root}/${key}`;
+    const [, runDirectories] = runParents(files.root);
+    const runs = await orDamaged(files.list(`${entry}/runs`, maxEntries), []);
+    const usedAt = Math.max(0, ...runs.map(({ modifiedAt }) => modifiedAt));
+    let isHeld = false;
+    for (const { name, modifiedAt } of runs) {
+      if ((await files.stat(`${runDirectories}/${name}`)) !== undefined) isHeld = true;
+      else if (modifiedAt < usedAt) await files.remove(`${entry}/runs/${name}`);
+    }
+    for (const { name } of await orDamaged(files.list(`${entry}/workspaces`, maxEntries), [])) {
+      if (await this.#isUnfinished(name)) isHeld = true;
+      else await files.remove(`${entry}/workspaces/${name}`);
+    }
+    return isHeld ? undefined : usedAt;
+  }
+
+  async #isUnfinished(name: string): Promise<boolean> {
+    const { files } = this.#deps;
+    const hasFinished = this.#hasFinished(name);
+    if (hasFinished !== undefined) return !hasFinished;
+    // The workspace may be too new for the cache, or belong to another Pod that shares the volume.
+    return isDirectoryName(name) && (await files.stat(workspaceLayout(files.root, name).directory)) !== undefined;
+  }
+
+  async #exclusively<T>(name: string, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+    const lock = this.#locks.get(name) ?? { semaphore: new Semaphore(1), holders: 0 };
+    this.#locks.set(name, lock);
+    lock.holders++;
     try {
-      await install();
-    } catch (error) {
-      await files.remove(directory).catch(() => {}); // the first error is the one to report
-      throw error;
+      return await lock.semaphore.run(work, signal);
+    } finally {
+      if (--lock.holders === 0) this.#locks.delete(name);
     }
-    await files.writeFile(`${entry}/complete`, new Uint8Array());
-    return false;
-  });
-}
-
-/** Removes failed installations that no Run uses, and all but the most recently used complete installations. */
-async function removeUnused(files: Files): Promise<void> {
-  const [, runs] = runParents(files.root);
-  const unused: { readonly entry: string; readonly usedAt: number }[] = [];
-  for (const { name } of await files.list(cacheOf(files), maxEntries)) {
-    const entry = `${cacheOf(files)}/${name}`;
-    // Programs can write here. An entry that they have damaged counts as incomplete and unused.
-    const users = await orDamaged(files.list(`${entry}/runs`, maxEntries), []);
-    const usedAt = Math.max(0, ...users.map(({ modifiedAt }) => modifiedAt));
-    let isUsed = false;
-    for (const { name: runUid, modifiedAt } of users) {
-      if ((await files.stat(`${runs}/${runUid}`)) !== undefined) isUsed = true;
-      else if (modifiedAt < usedAt) await files.remove(`${entry}/runs/${runUid}`);
-    }
-    if (isUsed) continue;
-    if ((await orDamaged(files.stat(`${entry}/complete`), undefined)) === undefined) await files.remove(entry);
-    else unused.push({ entry, usedAt });
-  }
-  for (const { entry } of unused.sort((a, b) => b.usedAt - a.usedAt).slice(maxUnused)) {
-    // Without its marker, a partly removed installation is never used.
-    await files.remove(`${entry}/complete`);
-    await files.remove(entry);
   }
 }
 
+/** Without confinement, programs can write here. An entry that they have damaged counts as incomplete and unused. */
 const orDamaged = <T>(read: Promise<T>, fallback: T): Promise<T> =>
   read.catch((error: unknown) =>
     isFilesError(error, "Missing", "Unsafe", "WrongKind", "TooMany") ? fallback : Promise.reject(error),
   );
-
-/** The locks of this process, by path. */
-const locks = new Map<string, { readonly semaphore: Semaphore; holders: number }>();
-
-async function exclusively<T>(path: string, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-  const lock = locks.get(path) ?? { semaphore: new Semaphore(1), holders: 0 };
-  locks.set(path, lock);
-  lock.holders++;
-  try {
-    return await lock.semaphore.run(work, signal);
-  } finally {
-    if (--lock.holders === 0) locks.delete(path);
-  }
-}

@@ -1,4 +1,4 @@
-/** The files that describe a function's dependencies, and the plan that is derived from them. */
+/** The files that describe a project's dependencies, and the plan that is derived from them. */
 import { errorMessage } from "#util/error-message.ts";
 
 /** The dependencies cannot be installed. The message explains why and what to do. The Run fails with the reason InstallFailed. */
@@ -37,6 +37,8 @@ export const dependencyFiles = {
     "bunfig.toml",
   ],
 } as const;
+
+export const maxFileBytes = 8 * 1024 * 1024;
 
 export type Language = keyof typeof dependencyFiles;
 export type FileName = (typeof dependencyFiles)[Language][number];

@@ -5,7 +5,7 @@
 import { parse as parseToml } from "smol-toml";
 import { at, type DependencyFiles, InstallFailedError, type InstallPlan, listOf, packagesIn, parse } from "./files.ts";
 import { type Manager, managerOf, packageName } from "./python-managers.ts";
-import { pipUsesOnly, runManager } from "./python-programs.ts";
+import { pipUsesOnly, runManager, runPip } from "./python-programs.ts";
 
 const withoutTool = "the Runtime's image does not have pip; use an image that has it, such as python:3-slim";
 
@@ -64,7 +64,7 @@ function pipPlan(from: string, args: readonly string[], directory: string): Inst
   return {
     from,
     name: "pip",
-    tool: ["python3", "-m", "pip"],
+    tool: runPip,
     args: [...install, "--disable-pip-version-check", "--progress-bar=off", ...args],
     write: {},
     withoutTool,

@@ -1,4 +1,4 @@
-/** Decides how to install a function's dependencies, from the files at the root of its source. This module is pure. */
+/** Decides how to install a project's dependencies, from the files at the root of its source. This module is pure. */
 import type { DependencyFiles, InstallPlan, Language } from "./files.ts";
 import { withPipConfig } from "./pip-config.ts";
 import { planNode } from "./plan-node.ts";

@@ -80,3 +80,12 @@ for program in os.listdir(f"{target}/bin"):
 
 /** Runs a project's tool in a new virtual environment. Its arguments are `DIRECTORY INDEXES MIRROR_VARIABLE REQUIREMENT TOOL ARG...`. */
 export const runManager: readonly string[] = ["python3", "-c", installWithManager];
+
+const pipWithoutProject = `import sys
+sys.path[:] = [entry for entry in sys.path if entry]
+import runpy
+runpy.run_module("pip", run_name="__main__", alter_sys=True)
+`;
+
+/** Like `python3 -m pip`, but a file of the project, such as `pip.py`, cannot replace a module. */
+export const runPip: readonly string[] = ["python3", "-c", pipWithoutProject];

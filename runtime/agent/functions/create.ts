@@ -11,6 +11,8 @@ import { AttemptOverError, BootIdChangedError } from "#runtime/executor-client.t
 import { parseDuration } from "#util/duration.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
+import type { Installations } from "../dependencies/cache.ts";
+import { defaultInstallMs } from "../dependencies/installer.ts";
 import { InstallFailedError } from "../dependencies/plan.ts";
 import { ServiceMode } from "../services/service-mode.ts";
 import { CallFailedError } from "./call.ts";
@@ -24,7 +26,6 @@ const defaultParallelism = 4;
 /** A request to a web application does not need a process, and a stream holds its slot for a long time. */
 const defaultAppParallelism = 32;
 const defaultQueueSize = 64;
-export const defaultInstallMs = 600_000;
 
 type FunctionMode = NonNullable<NonNullable<Run["spec"]["mode"]>["function"]>;
 
@@ -38,12 +39,19 @@ export const functionMode = (
     timeouts: mode,
     // Calls end with the agent, and the executor may already reject new workers for the attempt.
     reopensToDrain: false,
-    create: (base, changed) => createFunction({ ...context.deps, workers }, attempt, mode, base, changed),
+    create: (base, changed) =>
+      createFunction(
+        { ...context.deps, workers, installations: context.pools.installations },
+        attempt,
+        mode,
+        base,
+        changed,
+      ),
     failureOf: loadFailure,
   });
 
 function createFunction(
-  deps: AgentDeps & { readonly workers: Promise<WorkerPort> },
+  deps: AgentDeps & { readonly workers: Promise<WorkerPort>; readonly installations: Installations },
   { run, layout, log, id }: Attempt,
   mode: FunctionMode,
   base: ExecuteRequest,
@@ -54,6 +62,7 @@ function createFunction(
   const maxMemoryBytes = mode.workerMemory === undefined ? undefined : wholeNumber(mode.workerMemory);
   const { source, env, artifactInputs } = run.spec;
   const install = {
+    installations: deps.installations,
     timeoutMs: parseDuration(mode.installTimeout) ?? defaultInstallMs,
     // Pods with different images may share a volume. The Run's name and its directories do not affect the result.
     identity: { pod: deps.self.podUid, source, env, artifactInputs },

@@ -3,10 +3,10 @@ import type { Logger } from "#kube/ports.ts";
 import { failure, type MessageSocket } from "#kube/transport.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
-import { type InstallSettings, installDependencies } from "../dependencies/install.ts";
 import { InstallFailedError } from "../dependencies/plan.ts";
 import type { FunctionAnswer, FunctionCall } from "./call.ts";
 import { findHandler, type Handler } from "./handler.ts";
+import { type InstallSettings, installDependencies } from "./install.ts";
 import { type PoolSettings, WorkerPool } from "./pool.ts";
 import { type StarterDeps, WorkerStarter } from "./worker-starter.ts";
 
@@ -66,7 +66,7 @@ export class FunctionService implements Service {
       clock,
       files,
       directory,
-      starter: this.#starter,
+      commands: this.#starter,
       runUid: base.runUid,
       signal: this.#closed.signal,
     };

@@ -5,13 +5,13 @@ import {
   type ExecutionExit,
   ExecutionNotFoundError,
   type ExecutorClient,
-  type OutputStream,
 } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
-import { Tail } from "#runtime/logs/tail.ts";
 import { errorMessage } from "#util/error-message.ts";
+import type { CommandOptions } from "../dependencies/installer.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { programFiles } from "../handlers/program-files.ts";
+import { type CommandOutput, type CommandResult, describeExit, endGraceMs, runCommand } from "../run-command.ts";
 import { CallFailedError } from "./call.ts";
 import { type Handler, withInstallation } from "./handler.ts";
 import type { StartedWorker } from "./pool.ts";
@@ -37,21 +37,8 @@ export interface StarterDeps {
   readonly signal: AbortSignal;
 }
 
-/** How a command of {@link WorkerStarter.run} ended. */
-export interface CommandResult {
-  readonly isSuccess: boolean;
-  /** For example `exit code 1`. */
-  readonly how: string;
-  /** The end of its output, with the values of Secrets masked. */
-  readonly output: string;
-}
-
-const commandTailBytes = 2048;
-
 /** How long a worker has to flush and exit after its connection closes. A Python worker waits up to six seconds for leftovers. */
 const flushMs = 8000;
-/** The time between SIGTERM and SIGKILL. */
-const endGraceMs = 1000;
 /** How long a failed call waits to learn whether its worker exceeded a limit. */
 const breachWaitMs = 2000;
 
@@ -95,34 +82,27 @@ export class WorkerStarter {
     return { worker, end, whyKilled };
   }
 
-  /**
-   * Runs a command with the workers' environment, and logs its output. Aborting the signal kills the command.
-   * @param quiet keeps the standard output out of the log
-   */
-  async run(
+  /** Runs a command with the workers' environment, and logs its output. Aborting the signal kills the command. */
+  run(
     args: readonly string[],
     workingDir: string,
     signal: AbortSignal,
-    { quiet = false, installation }: { readonly quiet?: boolean; readonly installation?: string } = {},
+    { quiet, installation }: CommandOptions,
   ): Promise<CommandResult> {
-    const { base, random, log } = this.#deps;
+    const { base, clock, random, log } = this.#deps;
     const operation = `command-${random.uuid()}`;
-    const tail = new Tail(commandTailBytes);
-    const maskers = { stdout: log.createMasker(), stderr: log.createMasker() };
-    const kill = () => void this.#end(operation).catch(() => {}); // the attempt's end also kills it
-    await this.#calls.execute({ ...withInstallation(base, installation), operation, workingDir, args });
-    signal.addEventListener("abort", kill);
-    try {
-      if (signal.aborted) kill();
-      const exit = await this.#follow(operation, quiet ? () => {} : undefined, (stream, bytes) =>
-        tail.push(maskers[stream].push(bytes)),
-      );
-      for (const masker of Object.values(maskers)) tail.push(masker.end());
-      return { isSuccess: exit?.exitCode === 0, how: describeExit(exit), output: tail.text() };
-    } finally {
-      signal.removeEventListener("abort", kill);
-      await this.#end(operation);
-    }
+    const lines = new WorkerOutput(log, this.#offset);
+    const output: CommandOutput = {
+      createMasker: () => log.createMasker(),
+      async write(stream, bytes) {
+        if (!quiet || stream === "stderr") await lines.write(stream, bytes, clock.now());
+      },
+    };
+    const request = { ...withInstallation(base, installation), operation, workingDir, args };
+    return this.#track(
+      operation,
+      runCommand(this.#calls, request, output, signal).finally(() => lines.end()),
+    );
   }
 
   /** Writes a line to the function's log. */
@@ -212,19 +192,13 @@ export class WorkerStarter {
   /**
    * Logs a worker's output until it exits.
    * @param onStdout receives the standard output instead of the log
-   * @param copy receives the output in addition to the log
    */
-  #follow(
-    operation: string,
-    onStdout?: (bytes: Uint8Array) => void,
-    copy?: (stream: OutputStream, bytes: Uint8Array) => void,
-  ): Promise<ExecutionExit | undefined> {
+  #follow(operation: string, onStdout?: (bytes: Uint8Array) => void): Promise<ExecutionExit | undefined> {
     const { base, log } = this.#deps;
     const output = new WorkerOutput(log, this.#offset);
     const following = this.#calls
       .watch({ runUid: base.runUid, attempt: base.attempt, operation }, async (event) => {
         if (event.kind !== "output") return;
-        copy?.(event.stream, event.bytes);
         if (onStdout !== undefined && event.stream === "stdout") onStdout(event.bytes);
         else await output.write(event.stream, event.bytes, event.time);
       })
@@ -236,6 +210,10 @@ export class WorkerStarter {
         await output.end();
         return exit;
       });
+    return this.#track(operation, following);
+  }
+
+  #track<T>(operation: string, following: Promise<T>): Promise<T> {
     const tracked = following.catch(() => {}).finally(() => this.#followed.delete(operation));
     this.#followed.set(operation, tracked);
     return following;
@@ -256,11 +234,4 @@ export class WorkerStarter {
     await this.#followed.get(operation);
     await this.#calls.forget(id);
   }
-}
-
-function describeExit(exit: ExecutionExit | undefined): string {
-  if (exit === undefined) return "the container of the Runtime restarted";
-  if (exit.cause === "executor-stopped") return "the container of the Runtime was stopped";
-  const how = exit.signal ?? `exit code ${exit.exitCode}`;
-  return [exit.outOfMemory ? `${how} (OOMKilled)` : how, exit.message].filter(Boolean).join(": ");
 }

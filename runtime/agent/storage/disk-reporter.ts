@@ -7,6 +7,8 @@ import { workspaceLayout } from "#files/layout.ts";
 import type { ExecutorHealth, StorageUsage } from "#runtime/executor-client.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
+import type { UnusedInstallation } from "../dependencies/budget.ts";
+import type { Installations } from "../dependencies/cache.ts";
 import type { AgentDeps } from "../deps.ts";
 import type { DiskSpace } from "./disk-space.ts";
 import { bytesAbove, type EvictionCandidate, selectEvictions, totalBytes } from "./select-evictions.ts";
@@ -42,11 +44,15 @@ function spaceOf(storages: readonly StorageUsage[], evictableBytes: number): Pic
   return { space: formatSpace({ freeBytes: free + evictableBytes, totalBytes: total }) };
 }
 
-/** Reports disk pressure, and the workspaces that should be deleted. See `api/workspace-eviction.ts` for the protocol. */
+/**
+ * Reports disk pressure, and the workspaces that should be deleted. See `api/workspace-eviction.ts` for the protocol.
+ * Unused installations have no object, so they are removed directly.
+ */
 export class DiskReporter {
   readonly #deps: AgentDeps;
   readonly #view: WorkspaceView;
-  /** By workspace UID. Nothing is measured while the disk is nearly empty. */
+  readonly #installations: Installations;
+  /** By workspace UID, or by the key of a removed installation. Nothing is measured while the disk is nearly empty. */
   readonly #sizes = new Map<string, Measurement>();
   readonly #firstSeen = new WeakMap<PersistentWorkspace, number>();
   #published: DiskReport | undefined;
@@ -54,7 +60,8 @@ export class DiskReporter {
   #isUpdating = false;
   #expectsSpace = false;
 
-  constructor(deps: AgentDeps, view: WorkspaceView) {
+  constructor(deps: AgentDeps, view: WorkspaceView, installations: Installations) {
+    this.#installations = installations;
     this.#deps = deps;
     this.#view = view;
   }
@@ -75,6 +82,7 @@ export class DiskReporter {
     this.#isUpdating = true;
     try {
       const ofWorkspaces = storages.filter(({ holdsWorkspaces }) => holdsWorkspaces);
+      this.#installations.capacityBytes = Math.min(...ofWorkspaces.map(({ capacityBytes }) => capacityBytes));
       // Downloads count as written, so that unused workspaces make way for them.
       const expected = ofWorkspaces.map((one) => ({
         ...one,
@@ -112,14 +120,32 @@ export class DiskReporter {
       const lastUsed = parseTime(status?.lastUsedTime) ?? clock.now();
       candidates.push({ uid: metadata.uid, threshold, bytes, lastUsed });
     }
+    // An installation can be repeated, so it is removed before the files that a failure has left for inspection.
+    const unused = await this.#unusedInstallations();
+    for (const { key, bytes } of unused) candidates.push({ uid: key, threshold: "NearlyFull", bytes, lastUsed: 0 });
     const selected = storages.flatMap((storage) =>
       selectEvictions({ ...storage, usedBytes: storage.usedBytes - totalBytes(leaving) }, candidates),
     );
     this.#expectsSpace = isFilling && (selected.length > 0 || leaving.length > 0);
+    const evict = new Set(selected);
+    for (const { key, bytes } of unused) {
+      if (!evict.delete(key) || !(await this.#installations.evict(key))) continue;
+      this.#sizes.set(key, { bytes, lastUsedTime: undefined, removedAt: clock.monotonic() });
+    }
     return {
-      evict: [...new Set(selected)].slice(0, maxEvictions),
+      evict: [...evict].slice(0, maxEvictions),
       evictableBytes: totalBytes([...candidates, ...leaving]),
     };
+  }
+
+  /** Returns the least recently used first. A failure must not prevent the eviction of workspaces. */
+  async #unusedInstallations(): Promise<UnusedInstallation[]> {
+    try {
+      return (await this.#installations.unused()).toSorted((a, b) => a.usedAt - b.usedAt);
+    } catch (error) {
+      this.#deps.logger.debug("could not list the unused installations", { error });
+      return [];
+    }
   }
 
   /**

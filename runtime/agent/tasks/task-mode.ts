@@ -3,6 +3,7 @@ import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { executeRequest, exitEvent, follow, lossEvent, nextExecutor, start } from "../attempts/execute.ts";
 import type { AttemptControl, CreateRunMode } from "../attempts/run-mode.ts";
 import { type CacheServerDeps, serveCaches } from "../caches/cache-server.ts";
+import { providePackages } from "../packages/provide.ts";
 import { reviewSharing } from "../sharing/review.ts";
 
 /** Runs one program to its end. */
@@ -10,7 +11,9 @@ export const taskMode: CreateRunMode = (context, attempt) => ({
   isResumable: true,
   isService: false,
   async start(prepared, signal) {
-    const request = executeRequest(context.deps, attempt, prepared);
+    const base = executeRequest(context.deps, attempt, prepared);
+    const request = await providePackages(context, attempt, base, signal);
+    if ("type" in request) return request;
     const directory = cacheServerOf(context, attempt)?.directory;
     if (directory === undefined) return start(context.deps, request, signal);
     await context.deps.files.makeDirectory(directory);

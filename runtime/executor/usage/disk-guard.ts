@@ -193,8 +193,10 @@ export class DiskGuard {
     const otherWorkspaces = [...this.#meters.values()].filter(
       ({ path }) => !filler.directories.includes(path) && parents.some((parent) => path.startsWith(`${parent}/`)),
     );
+    // The rest of the volume includes the installations of dependencies.
+    const rest = [...this.#meters.values()].filter(({ path }) => path === root);
     // On a separate file system, unused workspaces are not measured.
-    if (storage.budget.bytes !== undefined && sizeOf(otherWorkspaces) < storage.excess) return false;
+    if (storage.budget.bytes !== undefined && sizeOf([...otherWorkspaces, ...rest]) < storage.excess) return false;
     storage.pausedSince ??= now;
     const since = storage.pausedSince;
     return now < Math.min(Math.max(since, this.#freeingAt) + agentTimeoutMs, since + maxPauseMs);

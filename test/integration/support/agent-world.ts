@@ -66,6 +66,8 @@ export class AgentWorld {
   hold: (point: string, args: readonly unknown[]) => Promise<void> | undefined = () => undefined;
   /** Like `hold`, but the call has taken effect, and only its result is delayed. */
   holdResult: (point: string, result: unknown) => Promise<unknown> | undefined = () => undefined;
+  /** Waits for other work that takes real time, before the virtual time advances. */
+  settle: (() => Promise<void>) | undefined;
   /** The Pod whose agent is started next. */
   identity = pod;
   hasStore = true;
@@ -230,6 +232,7 @@ export class AgentWorld {
     for (;;) {
       // Several turns: a chain of promises through the API server takes more than one.
       for (let n = 0; n < 4; n = this.#busy > 0 ? 0 : n + 1) await turn();
+      await this.settle?.();
       if (await holds()) return;
       if (this.clock.now() > limit || !this.clock.runNext()) throw new Error("it does not get there");
     }

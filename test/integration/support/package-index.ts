@@ -9,12 +9,18 @@ const versions = ["1.0.0", "2.0.0"];
 
 export function wheel(version: string, label = ""): Uint8Array {
   const info = `greeting-${version}.dist-info`;
-  const files = {
-    "greeting.py": `version = "${label}${version}"\n`,
+  const files: Record<string, string> = {
+    "greeting.py": `version = "${label}${version}"\ndef main(): print("greeting", version)\n`,
+    "greeting.pth": "greeting_extras\n",
+    "greeting_extras/from_pth.py": "",
+    [`${info}/entry_points.txt`]: "[console_scripts]\ngreet = greeting:main\n",
     [`${info}/METADATA`]: `Metadata-Version: 2.1\nName: greeting\nVersion: ${version}\n`,
     [`${info}/WHEEL`]: "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
     [`${info}/RECORD`]: "",
   };
+  files[`${info}/RECORD`] = Object.keys(files)
+    .map((path) => `${path},,\n`)
+    .join("");
   return zipSync(Object.fromEntries(Object.entries(files).map(([path, text]) => [path, Buffer.from(text)])), {
     mtime: "2020-01-01",
   });
@@ -34,9 +40,11 @@ const tarball = (version: string, label: string): Buffer =>
  */
 export async function startPackageIndex(label = "") {
   const requests: string[] = [];
+  const logins = new Set<string>();
   const pages = new Map<string, readonly [type: string, body: string | Uint8Array]>();
-  const server = createServer(({ url = "" }, response) => {
+  const server = createServer(({ url = "", headers }, response) => {
     requests.push(url);
+    if (headers.authorization?.startsWith("Basic ")) logins.add(atob(headers.authorization.slice("Basic ".length)));
     if (url.includes("slow")) return;
     const [type, body] = pages.get(url) ?? ["text/plain", ""];
     response.writeHead(pages.has(url) ? 200 : 404, { "content-type": type }).end(body);
@@ -72,6 +80,7 @@ export async function startPackageIndex(label = "") {
   return {
     url,
     requests,
+    logins,
     distOf,
     /** The variables of a Run that uses only this index. */
     env: Object.entries(variables).map(([name, value]) => ({ name, value })),

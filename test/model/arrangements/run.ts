@@ -11,6 +11,7 @@ import { isNotFound } from "#kube/transport.ts";
 import { type RunEvent, restoreRun } from "#machines/run/machine.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { AgentWorld } from "#test/integration/support/agent-world.ts";
+import { simulateInstall } from "#test/integration/support/simulated-install.ts";
 import { itemWorker } from "#test/simulation/item-worker.ts";
 import { chunk } from "../samples/run.ts";
 import { artifact } from "../samples/samples.ts";
@@ -64,6 +65,10 @@ class RunStage implements Stage {
   async exists(): Promise<void> {
     if ((await this.state()) !== undefined) return;
     const { client } = this.world;
+    if (this.#spec.install !== undefined) {
+      const { spec } = await simulateInstall(this.world, minute / 6);
+      return void (await this.world.createRun(name, spec));
+    }
     if (this.#spec.mode?.task?.chunk === undefined) return void (await this.world.createRun(name, this.#spec));
     const metadata = { name, namespace };
     const owner = await client
@@ -138,7 +143,8 @@ class RunStage implements Stage {
   }
 
   until(holds: () => boolean | Promise<boolean>, ms?: number): Promise<void> {
-    return until(this.world.clock, holds, ms);
+    const { clock, settle } = this.world;
+    return until(clock, settle ? () => settle().then(holds) : holds, ms);
   }
 
   async state(): Promise<string | undefined> {
@@ -250,6 +256,12 @@ function chunkEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
   return statusOf(snapshot).chunk === undefined ? [{ type: "CHECKPOINT", chunk }] : [];
 }
 
+function installEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
+  if (snapshot.value !== "Running") return sessionEvents(snapshot);
+  const { reason, installedTime } = statusOf(snapshot);
+  return installedTime === undefined ? [{ type: reason === undefined ? "INSTALL" : "INSTALLED", now }] : [];
+}
+
 function scene(sceneName: string, spec: Partial<RunSpec>, of: Scene["events"]): Scene<RunStage, RunEvent> {
   return {
     name: sceneName,
@@ -272,6 +284,7 @@ export const runArrangements = arranged<RunStage, RunEvent>({
     scene("the first Run of a workspace", { workspace: { name } }, () => [{ type: "NOMINATE", podUID: "uid" }]),
     scene("a session", { timeout, mode: { session: {} } }, sessionEvents),
     scene("a session that is paused", { mode: { session: {} } }, pauseEvents),
+    scene("a Run with dependencies", { install: { language: "python" } }, installEvents),
     scene("a chunk of a Batch", { mode: chunkMode }, chunkEvents),
     scene("a Run that asks for half a place", { resources: { requests: { runs: "500m" } } }, ({ value }) =>
       value === "Pending" ? [{ type: "INVALID", reason: "InvalidResources", message, now } satisfies RunEvent] : [],
@@ -338,6 +351,8 @@ export const runArrangements = arranged<RunStage, RunEvent>({
       if (phase === "Scheduled") stage.startAgent();
       if (phase === "Running") await stage.runProgram({ durationMs: minute / 2 });
     },
+    INSTALL: (stage) => stage.runProgram({ durationMs: 60 * minute }),
+    INSTALLED: (stage) => stage.until(async () => (await stage.world.run(name)).status?.installedTime !== undefined),
     CHECKPOINT: (stage) => stage.runSlowItem(),
     SUCCEED: (stage) => stage.runProgram({ durationMs: 10 }),
     FAIL: async (stage, { reason, exitCode = 0 }) => {

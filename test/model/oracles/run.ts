@@ -73,7 +73,12 @@ export const runOracle: Oracle = {
       RUNTIME_DELETED: (before) => number(before.assignmentEpoch) > 0,
     },
     Scheduled: always("CLAIM", "TAKE_BACK", "HAND_BACK", "POD_LOST", "CANCEL"),
-    Running: always("SUCCEED", "CHECKPOINT", "SERVE", "FAIL", "POD_LOST", "CANCEL"),
+    Running: {
+      SUCCEED: true,
+      INSTALL: (before) => before.reason !== "InstallingDependencies",
+      INSTALLED: (before) => before.reason === "InstallingDependencies",
+      ...always("CHECKPOINT", "SERVE", "FAIL", "POD_LOST", "CANCEL"),
+    },
     Ready: {
       SERVE: (before, event) => JSON.stringify(before.endpoint) !== JSON.stringify(field(event, "endpoint")),
       ...always("FINALIZE", "PAUSE"),
@@ -96,6 +101,8 @@ export const runOracle: Oracle = {
     HAND_BACK: ["Pending"],
     CLAIM: ["Running"],
     SUCCEED: ["Succeeded"],
+    INSTALL: ["Running"],
+    INSTALLED: ["Running"],
     CHECKPOINT: ["Running"],
     SERVE: ["Ready"],
     FINALIZE: ["Finalizing"],
@@ -153,6 +160,8 @@ export const runOracle: Oracle = {
         JSON.stringify(after.chunk) === JSON.stringify(field(move.event, "chunk") ?? before.chunk),
       "the history is bounded": attempts.length <= 10,
       "a success has exit code 0": after.phase !== "Succeeded" || after.exitCode === 0,
+      "only a running attempt installs": after.reason !== "InstallingDependencies" || after.phase === "Running",
+      "an attempt does not inherit the time of an installation": !claimed || !has(after, "installedTime"),
       "only a timeout ends as Timeout": (after.phase === "Timeout") === (after.reason === "Timeout"),
       "artifacts are those of the last attempt, and are reported with its result":
         !has(after, "artifactRefs") ||

@@ -36,6 +36,8 @@ export const runSamples: Samples<RunEvent> = {
       now: at(62),
     },
   ],
+  INSTALL: [{ type: "INSTALL", now: at(60) }],
+  INSTALLED: [{ type: "INSTALLED", now: at(61) }],
   CHECKPOINT: [{ type: "CHECKPOINT", chunk }],
   SERVE: [
     { type: "SERVE", endpoint, now: at(63) },

@@ -143,6 +143,10 @@ spec:
                   message: artifactInputs cannot be changed; create a new object instead
                   fieldPath: .artifactInputs
                   reason: FieldValueForbidden
+                - rule: "has(self.install) ? has(oldSelf.install) && self.install == oldSelf.install : !has(oldSelf.install)"
+                  message: install cannot be changed; create a new object instead
+                  fieldPath: .install
+                  reason: FieldValueForbidden
                 - rule: "has(self.resources) ? has(oldSelf.resources) && self.resources == oldSelf.resources : !has(oldSelf.resources)"
                   message: resources cannot be changed; create a new object instead
                   fieldPath: .resources
@@ -657,6 +661,98 @@ spec:
                       initial:
                         description: If true, the artifact has the initial files of the working directory. A workspace gets them only once, so later Runs and attempts keep any changes. The input must be the first input, a directory, and have the path `.`.
                         type: boolean
+                install:
+                  description: Installs the dependencies in the `requirements.txt` or `pyproject.toml` of the `initial` artifact input. Tasks with the same dependencies share one installation on each Pod.
+                  type: object
+                  required:
+                    - language
+                  properties:
+                    language:
+                      description: Language whose dependencies are installed.
+                      type: string
+                      enum:
+                        - python
+                    timeout:
+                      description: Maximum duration of the installation. Defaults to 10m.
+                      type: string
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
+                    env:
+                      description: Environment variables for the installer, such as `PIP_INDEX_URL`. The program does not receive them.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                      items:
+                        type: object
+                        x-kubernetes-validations:
+                          - rule: "!(has(self.value) && has(self.valueFrom))"
+                            message: value and valueFrom are mutually exclusive
+                        required:
+                          - name
+                        properties:
+                          name:
+                            description: Name of the variable. Names that begin with `KRUNTIME_` are reserved.
+                            type: string
+                            pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                            minLength: 1
+                            maxLength: 256
+                          value:
+                            description: Value of the variable.
+                            type: string
+                            maxLength: 122880
+                          valueFrom:
+                            description: Reads the value from a Secret or ConfigMap, which must be listed in the Runtime's spec.
+                            type: object
+                            x-kubernetes-validations:
+                              - rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
+                                message: exactly one of secretKeyRef and configMapKeyRef must be set
+                            properties:
+                              secretKeyRef:
+                                description: Selects a key of a Secret. The Secret must be listed in the Runtime's `spec.secrets`.
+                                type: object
+                                required:
+                                  - name
+                                  - key
+                                properties:
+                                  name:
+                                    description: Name of the Secret or ConfigMap.
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                                  key:
+                                    description: Key to read. Its value must be text, not binary data.
+                                    type: string
+                                    pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    minLength: 1
+                                    maxLength: 253
+                                  optional:
+                                    description: If true, the variable is omitted when the object or the key does not exist.
+                                    type: boolean
+                              configMapKeyRef:
+                                description: Selects a key of a ConfigMap. The ConfigMap must be listed in the Runtime's `spec.configMaps`.
+                                type: object
+                                required:
+                                  - name
+                                  - key
+                                properties:
+                                  name:
+                                    description: Name of the Secret or ConfigMap.
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                                  key:
+                                    description: Key to read. Its value must be text, not binary data.
+                                    type: string
+                                    pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    minLength: 1
+                                    maxLength: 253
+                                  optional:
+                                    description: If true, the variable is omitted when the object or the key does not exist.
+                                    type: boolean
                 resources:
                   description: Named resources that the Run reserves while it runs, such as `runs` or a number of licenses, and limits on what it can use.
                   type: object

@@ -257,6 +257,28 @@ spec:
                           type: integer
                           format: int64
                           minimum: 1
+                    install:
+                      description: Installs the dependencies in the source's `requirements.txt` or `pyproject.toml`, once on each Pod, for all jobs that do not set `source`.
+                      type: object
+                      required:
+                        - language
+                      properties:
+                        language:
+                          description: Language whose dependencies are installed.
+                          type: string
+                          enum:
+                            - python
+                        timeout:
+                          description: Maximum duration of the installation. Defaults to 10m.
+                          type: string
+                          pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                          maxLength: 32
+                        env:
+                          description: "Environment variables for the installer, such as `PIP_INDEX_URL`. Steps do not receive them. Each value is a literal, `${{ secrets.NAME }}` or `{valueFrom: ...}`."
+                          type: object
+                          maxProperties: 32
+                          additionalProperties:
+                            x-kubernetes-preserve-unknown-fields: true
                 jobs:
                   description: Jobs of the Workflow, by ID.
                   type: object

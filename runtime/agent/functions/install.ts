@@ -1,40 +1,31 @@
 /** Installs a function's dependencies. The installer runs in the executor's container, like the function itself. */
 
-import { type Files, isFilesError } from "#files/port.ts";
-import type { Clock } from "#kube/ports.ts";
-import { formatDuration } from "#util/duration.ts";
+import { isFilesError } from "#files/port.ts";
 import { sha256 } from "#util/hash.ts";
 import { stableJson } from "#util/json.ts";
-import type { Handler } from "../functions/handler.ts";
-import type { CommandResult, WorkerStarter } from "../functions/worker-starter.ts";
-import { installationDirectory, installOnce } from "./cache.ts";
+import type { Installations } from "../dependencies/cache.ts";
 import {
   type DependencyFiles,
   dependencyFiles,
   InstallFailedError,
-  type InstallPlan,
   type Language,
+  maxFileBytes,
   packagesIn,
-} from "./files.ts";
-import { planInstall } from "./plan.ts";
+} from "../dependencies/files.ts";
+import { type InstallerDeps, runInstaller } from "../dependencies/installer.ts";
+import { planInstall } from "../dependencies/plan.ts";
+import type { Handler } from "./handler.ts";
 
 export interface InstallSettings {
+  readonly installations: Installations;
   readonly timeoutMs: number;
   /** Everything besides the source's files that determines the result. Runs with equal values share an installation. */
   readonly identity: unknown;
 }
 
-export interface InstallDeps extends InstallSettings {
-  readonly clock: Clock;
-  readonly files: Files;
-  readonly starter: Pick<WorkerStarter, "run" | "note">;
+export interface InstallDeps extends InstallSettings, Omit<InstallerDeps, "timeoutField"> {
   readonly runUid: string;
-  /** The source directory. */
-  readonly directory: string;
-  readonly signal: AbortSignal;
 }
-
-const maxFileBytes = 8 * 1024 * 1024;
 
 const languages: Partial<Record<Handler["program"], Language>> = { "worker.py": "python", "worker.mjs": "node" };
 
@@ -83,7 +74,7 @@ export async function installDependencies(handler: Handler, deps: InstallDeps): 
 
 /** @returns the directory of the installation, or undefined if there are no dependencies */
 async function ensureInstalled(language: Language, deps: InstallDeps): Promise<string | undefined> {
-  const { files, starter, runUid, identity, signal } = deps;
+  const { installations, commands, runUid, identity, signal } = deps;
   const found: Record<string, string> = {};
   // A branch in the spec does not identify the files of a clone, but its commit does.
   for (const name of [...dependencyFiles[language], ".git/HEAD"]) {
@@ -91,64 +82,14 @@ async function ensureInstalled(language: Language, deps: InstallDeps): Promise<s
     if (text !== undefined) found[name] = text;
   }
   const key = sha256(stableJson([language, identity, found])).slice(0, 32);
-  const directory = installationDirectory(files, key);
+  const directory = installations.directoryOf(key);
   const plan = planInstall(language, found satisfies DependencyFiles, directory);
   if (plan === undefined) return undefined;
-  const existed = await installOnce(files, { key, runUid }, () => install(plan, directory, deps), signal);
-  if (existed) await starter.note(`The dependencies in ${plan.from} are already installed on this Pod.`);
+  const install = () => runInstaller(plan, directory, { ...deps, timeoutField: "mode.function.installTimeout" });
+  await installations.hold(key, { runUid }, signal);
+  const existed = await installations.installOnce(key, { install }, signal);
+  if (existed) await commands.note(`The dependencies in ${plan.from} are already installed on this Pod.`);
   return directory;
-}
-
-async function install(preferred: InstallPlan, directory: string, deps: InstallDeps): Promise<void> {
-  const { clock, files, starter, timeoutMs } = deps;
-  let plan = preferred;
-  const failed = (problem: string, { output }: CommandResult) =>
-    new InstallFailedError(`could not install the dependencies in ${plan.from}: ${problem}${output && `\n${output}`}`);
-  const late = new AbortController();
-  const cancel = clock.after(timeoutMs, () => late.abort());
-  async function run(
-    command: readonly string[],
-    workingDir: string,
-    options = { quiet: false },
-  ): Promise<CommandResult> {
-    const signal = AbortSignal.any([deps.signal, late.signal]);
-    const result = await starter.run(command, workingDir, signal, { ...options, installation: directory });
-    deps.signal.throwIfAborted();
-    if (!late.signal.aborted) return result;
-    const advice = "check that the Pod can reach the package index, or increase mode.function.installTimeout";
-    throw failed(`the installation took longer than ${formatDuration(timeoutMs)}; ${advice}`, result);
-  }
-  try {
-    const { precondition } = preferred;
-    if (precondition && !(await run(precondition.command, directory, { quiet: true })).isSuccess)
-      plan = precondition.otherwise();
-    await starter.note(`Installing the dependencies in ${plan.from}.`);
-    const project = plan.needsCopy ? `${directory}/project` : deps.directory;
-    if (project !== deps.directory) {
-      const copy = await run(["cp", "-RP", deps.directory, project], directory);
-      if (!copy.isSuccess) throw failed(`could not copy the source (${copy.how})`, copy);
-    }
-    for (const [name, text] of Object.entries(plan.write)) {
-      await files.remove(`${directory}/${name}`);
-      await files.writeFile(`${directory}/${name}`, Buffer.from(text));
-    }
-    let result = await run([...plan.tool, ...plan.args], project);
-    if (!result.isSuccess && plan.retry !== undefined) {
-      await starter.note(plan.retry.note);
-      for (const args of plan.retry.steps) {
-        result = await run([...plan.tool, ...args], project);
-        if (!result.isSuccess) break;
-      }
-    }
-    if (result.isSuccess) return;
-    // The log must end with the installer's error, not with its version.
-    const probe = await run([...plan.tool, "--version"], directory, { quiet: true });
-    if (!probe.isSuccess) throw failed(plan.withoutTool, result);
-    const advice = "check the names and versions of the packages, and that the Pod can reach the package index";
-    throw failed(`${plan.name} failed with ${result.how}; ${advice}`, result);
-  } finally {
-    cancel();
-  }
 }
 
 async function readText({ files, directory }: InstallDeps, name: string): Promise<string | undefined> {

@@ -1,0 +1,21 @@
+import { type Static, Type } from "@sinclair/typebox";
+import { AnyValue, boundOf, MapOf } from "../schema.ts";
+import { RunInstall } from "./run.ts";
+
+export const WorkflowInstall = Type.Object(
+  {
+    ...RunInstall.properties,
+    env: Type.Optional(
+      MapOf(AnyValue(), {
+        description:
+          "Environment variables for the installer, such as `PIP_INDEX_URL`. Steps do not receive them. Each value is a literal, `${{ secrets.NAME }}` or `{valueFrom: ...}`.",
+        maxProperties: boundOf(RunInstall.properties.env),
+      }),
+    ),
+  },
+  {
+    description:
+      "Installs the dependencies in the source's `requirements.txt` or `pyproject.toml`, once on each Pod, for all jobs that do not set `source`.",
+  },
+);
+export type WorkflowInstall = Static<typeof WorkflowInstall>;

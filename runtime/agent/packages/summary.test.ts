@@ -1,0 +1,64 @@
+import { expect, test } from "vitest";
+import { sourceLimits } from "#api/source.ts";
+import { tarGz } from "#runtime/artifacts/testing/archives.ts";
+import { only } from "#stores/streams.ts";
+import { readProject } from "./project.ts";
+import { summarize } from "./summary.ts";
+
+type Tree = Record<string, string>;
+
+async function summaryOf(tree: Tree) {
+  const archive = tarGz(...Object.entries(tree).map(([path, content]) => ({ path, content })));
+  return summarize(await readProject(only(archive), sourceLimits));
+}
+
+const others: Tree = {
+  "app.py": "",
+  "deps/base.txt": "-c pins.txt",
+  "deps/pins.txt": "-r base.txt",
+  "wheels/a.whl": "",
+};
+const all = Object.keys(others);
+const project = '[project]\nname = "a"\nversion = "1"\nlicense = {file = "LICENSE"}\n';
+const requiring = (text: string): Tree => ({ "requirements.txt": text });
+
+test.each<[Tree, string[]]>([
+  [requiring("\uFEFFa==1 \\\r\n --hash=sha256:0 # see ./b\r\nb[x]>=2; os_name == 'posix'\r\n"), []],
+  [requiring("-i https://${TOKEN}@example.com/simple\na @ git+https://example.com/a@v1"), []],
+  [requiring("-r deps/base.txt"), ["deps/base.txt", "deps/pins.txt"]],
+  [requiring("./wheels/a.whl"), ["wheels/a.whl"]],
+  [requiring("--no-index\n--find-links=wheels/\na"), ["wheels/a.whl"]],
+  [requiring("--no-index --find-links wheels"), all],
+  [requiring("a @ file:wheels/a.whl"), all],
+  [requiring("-r ${FILE}"), all],
+  [requiring(".[test]"), all],
+  [{ ...requiring("-e ."), "setup.py": "" }, all],
+  [{ ...requiring("-e ."), "pyproject.toml": project }, all.slice(1)],
+  [{ ...requiring("a"), "pip.conf": "[global]\nfind-links = wheels" }, all],
+  [{ "pyproject.toml": project, "uv.lock": 'source = { editable = "." }\nx = { registry = "https://a.example" }' }, []],
+  [{ "pyproject.toml": project, "poetry.lock": 'files = [{file = "a.whl", hash = "0"}]' }, []],
+  [{ "pyproject.toml": `${project}[tool.uv.sources]\nb = {path = "wheels/a.whl"}` }, all],
+  [{ "pyproject.toml": `${project}dynamic = ["dependencies"]` }, all],
+])("%j is installed again after an edit of %j", async (own, expected) => {
+  const tree = { ...own, ...others };
+  const before = await summaryOf(tree);
+  const relevant: string[] = [];
+  for (const [path, text] of Object.entries(tree)) {
+    const after = await summaryOf({ ...tree, [path]: `${text}\n# edited` });
+    if (after.fingerprint !== before.fingerprint) relevant.push(path);
+  }
+  expect(relevant).toEqual([...Object.keys(own), ...expected]);
+});
+
+test.each<[Tree, string | undefined]>([
+  [requiring("a==1\nb>=1\nc==1.*\nd; os_name == 'posix'"), "b, c, d"],
+  [{ ...requiring("A_b\n-c pins.txt"), "pins.txt": "a-b==1\nunused<2" }, undefined],
+  [{ "pyproject.toml": `${project}dependencies = ["a"]` }, "a"],
+  [{ "pyproject.toml": `${project}dependencies = ["a"]`, "uv.lock": "" }, undefined],
+])("the unpinned requirements of %j are %s", async (tree, names) => {
+  expect((await summaryOf(tree)).warning?.match(/set for (.*), so/)?.[1]).toBe(names);
+});
+
+test("a project without a dependency file is an error", async () => {
+  await expect(summaryOf({ "app/requirements.txt": "a" })).rejects.toThrow("in its top directory");
+});

@@ -1,0 +1,55 @@
+/** What the agent remembers about a project, so that later Runs do not read its artifact again. This module is pure. */
+import { at, dependencyFiles, InstallFailedError, listOf } from "../dependencies/files.ts";
+import { packageName } from "../dependencies/python-managers.ts";
+import { fingerprintOf, pyprojectOf } from "./fingerprint.ts";
+import type { Project } from "./project.ts";
+import { readRequirements } from "./requirements.ts";
+
+export interface ProjectSummary {
+  readonly fingerprint: string;
+  /** Set if Pods can resolve the requirements differently. */
+  readonly warning: string | undefined;
+}
+
+const maxNames = 10;
+
+/** @throws InstallFailedError if the project declares no dependencies */
+export function summarize(project: Project): ProjectSummary {
+  const declarations = ["requirements.txt", "pyproject.toml", "pylock.toml", "Pipfile", "Pipfile.lock"];
+  if (!declarations.some((name) => project.texts.has(name))) {
+    throw new InstallFailedError(
+      "the source has no requirements.txt or pyproject.toml in its top directory; add one of them, or remove install",
+    );
+  }
+  const names = [...new Set(unpinnedPackages(project))].map((name) => name.slice(0, 100));
+  const shown = names.slice(0, maxNames).join(", ") + (names.length > maxNames ? " and others" : "");
+  const warning = `Warning: no exact version is set for ${shown}, so each Pod can install a different version. Pin versions with ==, or use pyproject.toml with a lock file.`;
+  return { fingerprint: fingerprintOf(project), warning: names.length > 0 ? warning : undefined };
+}
+
+const isPinned = (requirement: string): boolean => /^[^;]*(@|== *[\w.+!-]+($|[\s;,)]))/.test(requirement);
+
+function unpinnedPackages(project: Project): string[] {
+  if (project.texts.has("requirements.txt")) {
+    const { named, constraints } = readRequirements(project);
+    const pinned = new Set([...named, ...constraints].filter(isPinned).map(packageName));
+    return named.map(packageName).filter((name) => !pinned.has(name));
+  }
+  if (dependencyFiles.python.some((name) => name.includes("lock") && project.texts.has(name))) return [];
+  const pyproject = pyprojectOf(project);
+  const standard = listOf(at(pyproject, "project", "dependencies")).filter((one) => typeof one === "string");
+  const poetry = Object.entries(at(pyproject, "tool", "poetry", "dependencies") ?? {})
+    .filter(([name]) => name !== "python")
+    .map(([name, version]) => (typeof version === "string" ? `${name}==${version}` : name));
+  return [...standard, ...poetry].filter((one) => !isPinned(one)).map(packageName);
+}
+
+/** Returns the commands of a project that uv or Poetry would install as a package, or undefined for other projects. */
+export function ownCommands(project: Project): Record<string, string> | undefined {
+  const pyproject = pyprojectOf(project);
+  if (project.texts.has("requirements.txt") || at(pyproject, "build-system") === undefined) return undefined;
+  const scripts = at(pyproject, "project", "scripts") ?? at(pyproject, "tool", "poetry", "scripts") ?? {};
+  const isValid = ([name, target]: [string, unknown]) =>
+    /^\w[\w.-]*$/.test(name) && typeof target === "string" && /^[\w.]+:[\w.]+$/.test(target);
+  return Object.fromEntries(Object.entries(scripts).filter(isValid));
+}

@@ -1,0 +1,166 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { JobSpec } from "#api/kinds/job.ts";
+import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { persistentVolumeClaims, pods, secrets } from "#kube/builtin.ts";
+import { strictestConfinement } from "#runtime/testing/landlock.ts";
+import { folderOf } from "../support/folders.ts";
+import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { krtHere } from "./support/krt-in-process.ts";
+import { startPackageIndex } from "./support/package-index.ts";
+
+const password = "correct-horse";
+const named = (name: string) => ({ metadata: { name, namespace } });
+
+let cluster: TestCluster;
+let index: Awaited<ReturnType<typeof startPackageIndex>>;
+beforeAll(async () => {
+  [cluster, index] = await Promise.all([TestCluster.start(), startPackageIndex()]);
+  const url = `${index.url.replace("//", `//ci:${password}@`)}/simple`;
+  await cluster.create(secrets, { ...named("index"), stringData: { url, password } });
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(
+    runtimes,
+    bashRuntime({ secrets: ["index"], saveWorkspaces: true, confinement: strictestConfinement }),
+  );
+  await cluster.create(runtimes, bashRuntime({ secrets: ["index"], server: { interpreter: "python" } }, "python"));
+});
+afterAll(async () => {
+  index?.close();
+  await cluster?.stop();
+});
+
+const krt = (...args: string[]) => krtHere(`${cluster.directory}/kubeconfig`, args);
+const job = (...scripts: string[]): JobSpec => ({ "runs-on": "bash", steps: scripts.map((run) => ({ run })) });
+const secret = (key: string) => ({ valueFrom: { secretKeyRef: { name: "index", key } } });
+const indexEnv = () => Object.fromEntries(index.env.map(({ name, value }) => [name, value]));
+
+async function start(name: string, files: Record<string, string>, jobs: Record<string, JobSpec>) {
+  await cluster.create(runs, bashRun(name, `cp -R ${await folderOf(files)} "$KRUNTIME_ARTIFACTS_DIR/source"`));
+  const [artifact] = (await cluster.finished(name)).status?.artifactRefs ?? [];
+  if (artifact === undefined) throw new Error("could not store the source");
+  const env = { ...indexEnv(), PIP_INDEX_URL: secret("url"), TOKEN: secret("password") };
+  const source = { artifact, install: { language: "python" as const, env } };
+  await cluster.create(workflows, { ...named(name), spec: { source, jobs } });
+  await cluster.create(workflowRuns, { ...named(name), spec: { workflowRef: { name } } });
+}
+
+async function logOf(name: string, phase = "Succeeded"): Promise<string> {
+  const { status } = await cluster.workflowFinished(name);
+  const { out, err } = await krt("workflow", "logs", name);
+  expect(status?.phase, out + err + JSON.stringify(status?.jobs)).toBe(phase);
+  return out + err;
+}
+
+const pinned = { "requirements.txt": "greeting==1.0.0\n", "app.py": "import greeting\ngreeting.main()" };
+
+test("jobs share one installation, and an edit of the code installs nothing", async () => {
+  await start("first", pinned, {
+    script: job("python app.py", 'test -z "${TOKEN-}"'),
+    command: job("echo missing > requirements.txt", "greet"),
+    inline: { "runs-on": "bash", steps: [{ shell: "python", run: "import from_pth, app" }] },
+    compiled: job("python -B -c 'import greeting, os; os.stat(greeting.__cached__)'"),
+    plain: { ...job("test -f app.py", "! python3 app.py"), source: "files" },
+    items: { "runs-on": "bash", batch: { completions: 2, run: "python app.py" } },
+  });
+  const first = await logOf("first");
+  expect(first.match(/greeting 1.0.0/g)?.length).toBeGreaterThanOrEqual(3);
+  expect(first).toContain("Python packages: greeting==1.0.0");
+  expect(first).not.toContain("Warning");
+  expect(index.requests.splice(0).filter((path) => path.endsWith(".whl"))).toHaveLength(1);
+  expect(index.logins).toContain(`ci:${password}`);
+
+  await start("edited", { ...pinned, "app.py": `${pinned["app.py"]}\nprint("new")` }, { a: job("python app.py") });
+  expect(await logOf("edited")).toMatch(/greeting 1.0.0\n.*new/);
+  expect(index.requests).toEqual([]);
+  expect((await krt("workflow", "exec", "edited", "--job", "a", "--", "greet")).out).toContain("greeting 1.0.0");
+}, 120_000);
+
+test.runIf(strictestConfinement === "Required")("a confined job cannot change the shared packages", async () => {
+  await start("write", pinned, { a: job(`python -c 'import greeting; open(greeting.__file__, "a")'`) });
+  expect(await logOf("write", "Failed")).toContain("PermissionError");
+});
+
+test("what a job installs is private, and moves with the job", async () => {
+  const expects = (version: string) => `test "$(greet) $(python app.py)" = "greeting ${version} greeting ${version}"`;
+  const steps = [
+    { run: "pip install --disable-pip-version-check greeting==2.0.0" },
+    { id: "gate", suspend: {} },
+    { run: expects("2.0.0") },
+    { run: "python -m pip uninstall --yes greeting" },
+    { run: expects("1.0.0") },
+  ];
+  await start("private", pinned, { a: { "runs-on": "bash", env: indexEnv(), steps } });
+  await cluster.until(workflowRuns, "private", ({ status }) => status?.jobs?.a?.steps?.[1]?.phase === "Suspended");
+  await start("other", pinned, { a: job(expects("1.0.0")) });
+  await logOf("other");
+  for (const { metadata } of await cluster.pods("bash")) await cluster.client.of(pods).delete(metadata);
+  await cluster.until(workflowRuns, "private", ({ status }) => status?.jobs?.a?.savedFiles !== undefined);
+  await krt("workflow", "resume", "private");
+  expect(await logOf("private")).toContain("Successfully installed greeting-1.0.0");
+}, 120_000);
+
+/** A build backend without dependencies. Like Hatch and setuptools, it writes a .pth file. */
+const backend = `
+import os, zipfile
+def build_editable(directory, *args):
+    name = "own-1-py3-none-any.whl"
+    with zipfile.ZipFile(f"{directory}/{name}", "w") as wheel:
+        wheel.writestr("own.pth", os.path.abspath("src"))
+        wheel.writestr("own-1.dist-info/METADATA", "Metadata-Version: 2.1\\nName: own\\nVersion: 1\\n")
+        wheel.writestr("own-1.dist-info/WHEEL", "Wheel-Version: 1.0\\nRoot-Is-Purelib: true\\n")
+        wheel.writestr("own-1.dist-info/RECORD", "")
+    return name
+`;
+const pyproject = `
+[build-system]
+requires = []
+build-backend = "backend"
+backend-path = ["."]
+[project]
+name = "own"
+version = "1"
+`;
+
+test("an editable project is imported from the job's own files, and an unpinned requirement gets a warning", async () => {
+  const files = {
+    "requirements.txt": "-e .\ngreeting",
+    "pyproject.toml": pyproject,
+    "backend.py": backend,
+    "src/own.py": "",
+    "pip.py": "raise SystemExit('this is not pip')",
+  };
+  await start("editable", files, { a: job("echo 'print(6 * 7000)' > src/own.py", "cd / && python -m own") });
+  const log = await logOf("editable");
+  expect(log).toContain("42000");
+  expect(log).toContain("Warning: no exact version is set for greeting,");
+  expect(log).toContain("Python packages: greeting==2.0.0, own==1");
+}, 120_000);
+
+test("a Python Runtime gets the locked versions, and the project's own modules and commands", async () => {
+  const files = {
+    "pyproject.toml": `${pyproject}dependencies = ["greeting"]\nscripts = {own = "own:main"}`,
+    "uv.lock": '[[package]]\nname = "greeting"\nversion = "1.0.0"',
+    "src/own.py": "from greeting import main",
+  };
+  await start("locked", files, { a: { ...job("import own, os\nown.main()\nos.system('own')"), "runs-on": "python" } });
+  expect((await logOf("locked")).match(/greeting 1.0.0/g)).toHaveLength(2);
+}, 120_000);
+
+test("a failed installation shows the installer's error, without the credentials", async () => {
+  await start("typo", { "requirements.txt": "no-${TOKEN}" }, { a: job("true") });
+  const log = await logOf("typo", "Failed");
+  const { status } = await cluster.get(workflowRuns, "typo");
+  const error = "No matching distribution found for no-***";
+  expect(log).toContain(error);
+  expect(status?.jobs?.a?.steps).toMatchObject([{ reason: "InstallFailed", message: expect.stringContaining(error) }]);
+  expect(log + JSON.stringify(status)).not.toContain(password);
+});
+
+test("krt shows that a step waits for the installation, which can be terminated", async () => {
+  await start("slow", { "requirements.txt": "slow" }, { a: job("true") });
+  const reason = "InstallingDependencies";
+  await cluster.until(workflowRuns, "slow", ({ status }) => status?.jobs?.a?.steps?.[0]?.reason === reason);
+  expect((await krt("workflow", "get", "slow")).out).toContain(reason);
+  await krt("workflow", "terminate", "slow");
+  expect((await cluster.workflowFinished("slow")).status?.jobs?.a?.phase).toBe("Cancelled");
+});
