@@ -11,6 +11,7 @@ import {
   executionKey,
 } from "#runtime/executor-client.ts";
 import { type ExecutorMethod, SimulatedExecutor } from "#runtime/testing/simulated-executor.ts";
+import { isInstallCommand, simulatedInstaller } from "#runtime/testing/simulated-installer.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import { itemWorker } from "./item-worker.ts";
 import type { Life } from "./life.ts";
@@ -90,6 +91,7 @@ export class SimPod implements PodFacts {
   }
 
   #program(request: ExecuteRequest): SimulatedProgram {
+    if (isInstallCommand(request)) return simulatedInstaller(request, 1);
     const run = this.#world.runOf(request.runUid);
     const worker = this.#workerScripts.get(request.args[1]);
     const script = readScript(run?.spec.source?.inline ?? "", request.env, request);
@@ -119,8 +121,9 @@ export class SimPod implements PodFacts {
 
   /** Notifies the rules of each exit that an agent observes. */
   #watchExits(executor: SimulatedExecutor): ExecutorClient {
-    const notify = (id: ExecutionId, exit: ExecutionExit) =>
-      this.#world.notifyRules((rule: Rule) => rule.exit?.(this, id, exit));
+    const notify = (id: ExecutionId, exit: ExecutionExit) => {
+      if (!isInstallCommand(id)) this.#world.notifyRules((rule: Rule) => rule.exit?.(this, id, exit));
+    };
     return {
       health: (signal) => executor.health(signal),
       execute: (request) => executor.execute(request),

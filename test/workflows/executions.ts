@@ -15,12 +15,15 @@ export class ExecutionLog {
     const downloads = (spec.artifactInputs ?? [])
       .filter(({ initial }) => !initial)
       .map(({ path, ref }) => `${path}=${this.#saw.get(runUidOf(ref))}`);
+    if (spec.install) downloads.push("packages");
     this.#executions.push(describeExecution(saw, downloads, code));
   }
 
   addBatch({ spec }: Batch): void {
     const saw = spec.env?.find(({ name }) => name === "SAW")?.value ?? "";
-    this.#executions.push(describeExecution(saw, initialInputOf(spec) ? ["source"] : []));
+    const downloads = initialInputOf(spec) ? ["source"] : [];
+    if (spec.install) downloads.push("packages");
+    this.#executions.push(describeExecution(saw, downloads));
   }
 
   /** Returns the executions since the previous call. */

@@ -21,7 +21,7 @@ export interface AttemptOutcome {
 /** Independent statements, such as `attempt 1: job a` and `Succeeded`. */
 export type Facts = ReadonlyMap<string, string>;
 
-/** The only file in a generated source. */
+/** The code in a generated source. */
 export const sourceFile = "code";
 
 /**

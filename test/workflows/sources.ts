@@ -11,7 +11,7 @@ export async function uploadSources(original: Scenario, store: ArtifactStore): P
   for (const workflow of Object.values(scenario.program.workflows)) {
     const { path, ...settings } = workflow.source ?? {};
     if (path === undefined) continue;
-    const archive = tarGz({ path: sourceFile, content: path });
+    const archive = tarGz({ path: sourceFile, content: path }, { path: "requirements.txt", content: "greeting==1" });
     const target = { runUid: `source_${sha256(path).slice(0, 48)}`, name: "content" };
     const stored = await store.put(target, only(archive), { maxBytes: archive.length });
     workflow.source = { ...settings, artifact: { name: "source", type: "Directory", driver: store.driver, ...stored } };

@@ -4,7 +4,7 @@ import { sourceFile } from "../facts.ts";
 import type { Program } from "./program.ts";
 
 /**
- * Gives some Workflows a source, whose only file contains the `path`. Every script overwrites that file, so an execution shows
+ * Gives some Workflows a source, whose code file contains the `path`. Every script overwrites that file, so an execution shows
  * whether the source was missing, belonged to another Workflow, was shared with another job, or arrived a second time.
  */
 export function addSources(dice: Dice, program: Program): void {
@@ -18,6 +18,10 @@ export function addSources(dice: Dice, program: Program): void {
     }
   }
   for (const [name, action] of Object.entries(program.actions)) addEdits(name, action.steps);
+  for (const { source } of Object.values(program.workflows)) {
+    if (source === undefined || dice.chance(0.5)) continue;
+    source.install = { language: "python", ...(dice.chance(0.5) && { timeout: "5m", env: { PIP_RETRIES: 1 } }) };
+  }
 }
 
 function addEdits(owner: string, steps: readonly StepSpec[] = []): void {

@@ -122,6 +122,7 @@ export interface Workspace {
   readonly artifacts: Strings;
   /** The contents of the files in the working directory, by path. */
   readonly files: Strings;
+  readonly hasPackages: boolean;
   isPodStarting: boolean;
   /** Whether the job is on a Pod that has replaced the original Pods. */
   hasNewPod?: boolean;

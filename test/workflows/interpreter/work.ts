@@ -61,6 +61,7 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
     variables: {},
     artifacts: {},
     files: initialFiles(run, job),
+    hasPackages: hasPackages(run, job),
     isPodStarting: job.isolation === "Pod",
   };
   const hasTimedOut = run.time.timeout(timeoutOf(job));
@@ -94,6 +95,9 @@ function initialFiles({ workflow, applied }: RunState, job: JobSpec): Strings {
   applied.add("job: starts with the source");
   return { [sourceFile]: path };
 }
+
+const hasPackages = ({ workflow }: RunState, job: JobSpec): boolean =>
+  workflow.source?.install !== undefined && job.source === undefined;
 
 const createsChild = ({ run, job, key }: Instance): boolean =>
   (job.uses !== undefined || job.batch !== undefined) && !run.continuedCalls.has(key) && !run.continuedBatches.has(key);
@@ -141,6 +145,7 @@ function* runBatch({ run, job, key, isCancelled }: Instance, batch: JobBatch, en
   const isContinued = run.continuedBatches.delete(key);
   run.applied.add(isContinued ? "Retry: continues a Batch" : "job: runs a Batch");
   const downloads = sourceFile in initialFiles(run, job) ? ["source"] : [];
+  if (hasPackages(run, job)) downloads.push("packages");
   if (!isContinued) run.executions.push(describeExecution(env.SAW ?? "", downloads));
   yield anyOf(isCancelled, run.time.latency(20));
   if (!canStartWork(run)() && run.time.drawHasItemsLeft()) {
