@@ -9,7 +9,7 @@ const outputBytes = 1024 * 1024;
 /** Chosen for the agent's memory limit. Transferring this many bytes takes at least ten times as long as the collection. */
 const transferBytes = 8 * 1024 * 1024;
 /** Packing and unpacking allocate each byte up to twice, and must stay below the amount that causes a full collection. */
-export const archiveBytes = 2 * 1024 * 1024;
+const archiveBytes = 2 * 1024 * 1024;
 
 let passed = 0;
 let collect: NodeJS.GCFunction | undefined;
@@ -17,7 +17,10 @@ let collect: NodeJS.GCFunction | undefined;
 /** Records that bytes were processed. @param everyBytes the number of bytes between garbage collections */
 export function collectAfter(bytes: number, everyBytes = outputBytes): void {
   passed += bytes;
-  if (passed < everyBytes) return;
+  if (passed >= everyBytes) collectNow();
+}
+
+function collectNow(): void {
   passed = 0;
   if (collect === undefined) {
     // Loaded lazily, because most processes never reach this code.
@@ -28,12 +31,21 @@ export function collectAfter(bytes: number, everyBytes = outputBytes): void {
 }
 
 /** Passes the bytes of a transfer through, and collects garbage periodically. */
-export async function* collecting(
-  bytes: AsyncIterable<Uint8Array>,
-  everyBytes = transferBytes,
-): AsyncGenerator<Uint8Array> {
+export async function* collecting(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const chunk of bytes) {
     yield chunk;
-    collectAfter(chunk.length, everyBytes);
+    collectAfter(chunk.length, transferBytes);
+  }
+}
+
+/** Like {@link collecting}, for an archive. It has a separate count, because the store may count the same bytes. */
+export async function* collectingArchive(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let uncollected = 0;
+  for await (const chunk of bytes) {
+    yield chunk;
+    uncollected += chunk.length;
+    if (uncollected < archiveBytes) continue;
+    uncollected = 0;
+    collectNow();
   }
 }

@@ -5,7 +5,7 @@ import { gzip } from "#runtime/artifacts/gzip.ts";
 import { smallFiles, type TreeEntry } from "#runtime/artifacts/walk.ts";
 import { blameArtifact } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
-import { archiveBytes, collecting } from "#util/garbage-collection.ts";
+import { collectingArchive } from "#util/garbage-collection.ts";
 import { mapAhead } from "#util/task-window.ts";
 
 const padding = Buffer.alloc(blockBytes);
@@ -27,7 +27,7 @@ export function packDirectory(
   entries: AsyncIterable<TreeEntry>,
   what: string,
 ): AsyncIterable<Uint8Array> {
-  return collecting(gzip(tarStream(files, directory, entries, what)), archiveBytes);
+  return collectingArchive(gzip(tarStream(files, directory, entries, what)));
 }
 
 /** Returns an upper bound for the bytes that an entry adds to an archive, with its headers and the overhead of gzip. */

@@ -4,7 +4,7 @@ import { BlockReader } from "#runtime/artifacts/block-reader.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { archiveBytes, collecting } from "#util/garbage-collection.ts";
+import { collectingArchive } from "#util/garbage-collection.ts";
 
 export interface TarEntry {
   /** The path in the archive, without a directory's trailing slash. The unpacker validates it. */
@@ -42,8 +42,8 @@ interface ReadOptions {
 
 /** Like {@link readTar}, for an archive that is compressed with gzip. */
 export function readTarGz(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promise<void> {
-  // Each chunk costs a round trip through the thread pool.
-  return readTar(collecting(through(bytes, createGunzip({ chunkSize: 1024 * 1024 })), archiveBytes), visit);
+  // Each chunk costs a round trip through the thread pool, but larger chunks cause full garbage collections.
+  return readTar(collectingArchive(through(bytes, createGunzip({ chunkSize: 256 * 1024 }))), visit);
 }
 
 /**

@@ -16,7 +16,7 @@ import { storeError } from "./failures.ts";
 import type { Optional } from "./optional.ts";
 import { partBytesOf } from "./part-size.ts";
 
-/** One part is read while the other is sent; each is held in memory twice. */
+/** One part is read while the other is sent. */
 const defaultConcurrency = 2;
 
 export interface UploadDeps extends CompletionDeps {
@@ -52,9 +52,9 @@ export async function upload(deps: UploadDeps, key: string, source: Measured, li
   const transfer = { ...deps, object: { Bucket: spec.bucket, Key: key }, options: signal && { abortSignal: signal } };
   const parts = partsOf(collecting(source.bytes), partBytesOf(spec, limits));
   let sourceError: unknown;
-  async function nextPart(): Promise<Part | undefined> {
+  async function nextPart(buffer?: Buffer): Promise<Part | undefined> {
     try {
-      return (await parts.next()).value;
+      return (await parts.next(buffer)).value;
     } catch (error) {
       sourceError = error;
       throw error;
@@ -63,7 +63,7 @@ export async function upload(deps: UploadDeps, key: string, source: Measured, li
   try {
     const unsent = [await nextPart()];
     if (unsent[0]?.isLast) await putWhole(transfer, Buffer.concat(unsent[0].chunks));
-    else await putParts(transfer, limits, async () => unsent.pop() ?? nextPart());
+    else await putParts(transfer, limits, async (buffer) => unsent.pop() ?? nextPart(buffer));
   } catch (error) {
     signal?.throwIfAborted();
     throw sourceError ?? storeError(error, spec);
@@ -72,19 +72,35 @@ export async function upload(deps: UploadDeps, key: string, source: Measured, li
   }
 }
 
-/** All parts except the last have exactly the given size, as some servers require. An empty source has one empty part. */
-async function* partsOf(bytes: AsyncIterable<Uint8Array>, partBytes: number): AsyncGenerator<Part, undefined> {
-  let chunks: Uint8Array[] = [];
-  let [number, free] = [1, partBytes];
+/**
+ * All parts except the last have exactly the given size, as some servers require. An empty source has one empty part.
+ *
+ * If `next` receives a buffer, each chunk of that part is copied into it on arrival. Chunks that wait for the end of their
+ * part would only be freed by a full garbage collection.
+ */
+async function* partsOf(
+  bytes: AsyncIterable<Uint8Array>,
+  partBytes: number,
+): AsyncGenerator<Part, undefined, Buffer | undefined> {
+  const chunks: Uint8Array[] = [];
+  let buffer: Buffer | undefined;
+  let number = 1;
+  let used = 0;
+  const takeChunks = () => (buffer === undefined ? chunks.splice(0) : [buffer.subarray(0, used)]);
   for await (let chunk of bytes) {
-    while (chunk.length > free) {
-      yield { number: number++, chunks: [...chunks, chunk.subarray(0, free)], isLast: false };
-      [chunk, chunks, free] = [chunk.subarray(free), [], partBytes];
+    while (chunk.length > 0) {
+      if (used === partBytes) {
+        buffer = yield { number: number++, chunks: takeChunks(), isLast: false };
+        used = 0;
+      }
+      const fitting = chunk.subarray(0, partBytes - used);
+      if (buffer === undefined) chunks.push(fitting);
+      else buffer.set(fitting, used);
+      used += fitting.length;
+      chunk = chunk.subarray(fitting.length);
     }
-    chunks.push(chunk);
-    free -= chunk.length;
   }
-  yield { number, chunks, isLast: true };
+  yield { number, chunks: takeChunks(), isLast: true };
 }
 
 async function putWhole({ client, checksums, object, options }: Transfer, body: Buffer): Promise<void> {
@@ -98,7 +114,7 @@ async function putWhole({ client, checksums, object, options }: Transfer, body: 
 async function putParts(
   transfer: Transfer,
   limits: PutOptions,
-  nextPart: () => Promise<Part | undefined>,
+  nextPart: (buffer: Buffer) => Promise<Part | undefined>,
 ): Promise<void> {
   const { client, spec, object, options } = transfer;
   const { id, takesCrc } = await openUpload(transfer);
@@ -110,7 +126,9 @@ async function putParts(
     const buffer = Buffer.allocUnsafe(partBytesOf(spec, limits));
     while (errors.length === 0) {
       // Only the copy is kept during the request, so the chunks can be collected while they are young.
-      const part = await nextPart().then((next) => next && { number: next.number, body: join(next.chunks, buffer) });
+      const part = await nextPart(buffer).then(
+        (next) => next && { number: next.number, body: join(next.chunks, buffer) },
+      );
       if (part === undefined) return;
       const fields = { PartNumber: part.number, ...(takesCrc && { ChecksumCRC32: crcOf(part.body) }) };
       const sent = await client.send(new UploadPartCommand({ ...opened, ...fields, Body: part.body }), options);
