@@ -1,6 +1,7 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { collectTemplates, templatesOf } from "#workflows/collect-templates.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
+import { checkoutWarnings } from "#workflows/git/checkout-warnings.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
 import { unlistedReferenceErrors } from "#workflows/value-from/unlisted.ts";
 import type { Lookups } from "./lookups.ts";
@@ -33,5 +34,6 @@ export async function usageWarnings(
   const errors = compiled.ok
     ? await unlistedReferenceErrors(compiled.plan, (name) => lookups.runtime(namespace, name))
     : compiled.errors;
-  return errors.map(({ path, message }) => `${path}: ${message}`);
+  const checkouts = compiled.ok ? checkoutWarnings(compiled.plan) : [];
+  return [...errors, ...checkouts].map(({ path, message }) => `${path}: ${message}`);
 }

@@ -6,6 +6,7 @@ import { type TemplateFinder, usedBy } from "#workflows/collect-templates.ts";
 import { findingErrors } from "#workflows/compile-workflow.ts";
 import { type FieldError, formatErrors } from "#workflows/field-error.ts";
 import { gateConditionMessages } from "#workflows/gate-conditions.ts";
+import { checkoutWarnings } from "#workflows/git/checkout-warnings.ts";
 import { inputValues } from "#workflows/inputs.ts";
 import { type Compiled, callOf, type WorkflowPlan } from "#workflows/plan.ts";
 import { stringConditionMessages } from "#workflows/string-conditions.ts";
@@ -50,12 +51,15 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
     const unlisted = await unlistedReferenceErrors(compiled.plan, (name) => lookups.runtime(namespace, name));
     if (unlisted.length > 0) return verdictOf(unlisted);
   }
+  // A stored Workflow got these warnings when it was applied.
+  const checkouts = compiled && (jobs ?? object.spec.trial) ? checkoutWarnings(compiled.plan) : [];
   const warnings = compiled === undefined ? [] : await artifactWarnings(compiled.plan, namespace, lookups);
   return verdictOf(unusedErrors(), [
     ...changedByYaml(object.spec),
     ...stringConditionMessages({ jobs }),
     ...gateConditionMessages(jobs),
     ...trialWarnings(object),
+    ...checkouts.map(({ path, message }) => `${path}: ${message}`),
     ...warnings,
   ]);
 };

@@ -9,6 +9,7 @@ import { templatesOf } from "#workflows/collect-templates.ts";
 import { compileWorkflow, workflowErrors } from "#workflows/compile-workflow.ts";
 import type { FieldError } from "#workflows/field-error.ts";
 import { gateConditionWarnings } from "#workflows/gate-conditions.ts";
+import { checkoutWarnings } from "#workflows/git/checkout-warnings.ts";
 import type { Where } from "#workflows/plan.ts";
 import { programWarnings } from "#workflows/program-inputs.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
@@ -110,8 +111,16 @@ function doubtful(manifest: Manifest, all: readonly Manifest[]): FieldError[] {
   const languageOf = (name: string) => where.languageOf?.(name) ?? (isBuiltInRuntime(name) ? name : undefined);
   const likely = workflowErrors(spec, where).length === 0 ? workflowErrors(spec, { ...where, languageOf }) : [];
   const unquoted = compiled.ok ? unquotedWarnings(compiled.plan, where) : [];
+  const checkouts = compiled.ok ? checkoutWarnings(compiled.plan) : [];
   const programs = compiled.ok ? programWarnings(compiled.plan, where) : [];
-  return [...likely, ...stringConditionWarnings(spec), ...gateConditionWarnings(jobs), ...unquoted, ...programs];
+  return [
+    ...likely,
+    ...stringConditionWarnings(spec),
+    ...gateConditionWarnings(jobs),
+    ...unquoted,
+    ...programs,
+    ...checkouts,
+  ];
 }
 
 function whereIn(all: readonly Manifest[], namespace: string | undefined): Where {
