@@ -29,7 +29,9 @@ export async function unpackDirectory(
   await files.makeDirectory(directory, 0o750);
   // It is unpacked while it downloads, because a copy of the archive would need as much space again.
   await reserve(ref.sizeBytes, (claim) =>
-    download(store, ref, signal, (bytes) => unpackTarGz(files, bytes, directory, limits, { claim })),
+    download(store, ref, signal, (bytes) =>
+      unpackTarGz(files, bytes, directory, { ...limits, allowsLinks: true }, { claim }),
+    ),
   );
 }
 
@@ -60,7 +62,7 @@ export async function stageInitialFiles(
     const destination = `${layout.workingDirectory}/${name}`;
     if ((await files.stat(destination)) === undefined) {
       await files.rename(received, destination);
-    } else if (!(await sameContent(files, received, destination, limits))) {
+    } else if (!(await sameContent(files, received, destination, { ...limits, allowsLinks: true }))) {
       throw new ArtifactInvalidError(
         `"${name}" already exists with different content; remove it, or use a new workspace`,
       );

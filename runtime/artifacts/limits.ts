@@ -11,6 +11,8 @@ export interface TreeLimits {
   readonly bytes: number;
   /** Levels of directories. */
   readonly depth: number;
+  /** Whether the tree can contain symbolic links. They are copied, and never followed. */
+  readonly allowsLinks?: true;
 }
 
 export interface ArtifactLimits {

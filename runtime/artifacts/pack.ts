@@ -31,8 +31,8 @@ export function packDirectory(
 }
 
 /** Returns an upper bound for the bytes that an entry adds to an archive, with its headers and the overhead of gzip. */
-export const maxPackedBytes = ({ path, type, info }: TreeEntry): number =>
-  5 * blockBytes + Buffer.byteLength(path) + (type === "File" ? Math.ceil(info.sizeBytes * 1.001) : 0);
+export const maxPackedBytes = ({ path, type, target = "", info }: TreeEntry): number =>
+  5 * blockBytes + Buffer.byteLength(path + target) + (type === "File" ? Math.ceil(info.sizeBytes * 1.001) : 0);
 
 /** A chunk is valid only until the next chunk is requested. */
 async function* tarStream(
@@ -79,8 +79,9 @@ async function* readEach(
   what: string,
 ): AsyncGenerator<Uint8Array> {
   async function partsOf(entry: TreeEntry): Promise<Uint8Array[] | AsyncIterable<Uint8Array>> {
-    const { path, type } = entry;
+    const { path, type, target: linkpath } = entry;
     if (type === "Directory") return [tarHeader({ path: `${path}/`, type, mode: 0o755, size: 0, modifiedAt: 0 })];
+    if (type === "SymbolicLink") return [tarHeader({ path, type, linkpath, mode: 0o777, size: 0, modifiedAt: 0 })];
     const read = () => fileEntry(files, `${directory}/${path}`, entry, `${what}: "${path}"`);
     if (!isSmallFile(entry)) return read();
     const parts: Uint8Array[] = [];

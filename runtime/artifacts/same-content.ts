@@ -19,6 +19,8 @@ export async function fileDigest(files: Files, path: string): Promise<string> {
 /** Returns whether two paths are equal files or equal directories. A path that cannot be read counts as different. */
 export async function sameContent(files: Files, one: string, other: string, limits: TreeLimits): Promise<boolean> {
   try {
+    const target = limits.allowsLinks && (await files.readLink(one));
+    if (target) return target === (await files.readLink(other));
     if ((await files.stat(one))?.kind === "Directory") return await sameTree(files, one, other, limits);
     return (await fileDigest(files, one)) === (await fileDigest(files, other));
   } catch (error) {
@@ -57,5 +59,5 @@ type Compared = (files: Files, top: string, entry: TreeEntry) => Promise<string>
 const shapeOf: Compared = async (_files, _top, { path, type, info }) =>
   JSON.stringify([path, type, type === "File" && info.sizeBytes]);
 
-const contentOf: Compared = async (files, top, { path, type }) =>
-  type === "Directory" ? type : fileDigest(files, `${top}/${path}`);
+const contentOf: Compared = async (files, top, { path, type, target = type }) =>
+  type === "File" ? fileDigest(files, `${top}/${path}`) : target;

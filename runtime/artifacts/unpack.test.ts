@@ -423,3 +423,13 @@ test("the checksum helper works, so the hostile archives reach their checks", ()
   );
   expect(gunzipSync(tarGz(file("a"))).length).toBe(2048);
 });
+
+test.each(["link/file", "link/below/file", "link"])("%s is not written through an allowed link", async (path) => {
+  const files = await temporary();
+  for (const name of ["target", "outside"]) await files.makeDirectory(`${files.root}/${name}`);
+  const archive = tarGz({ path: "link", type: "SymbolicLink", linkpath: "../outside" }, { path, content: "text" });
+  const unpacking = unpackTarGz(files, stream(archive, 512), `${files.root}/target`, { ...limits, allowsLinks: true });
+  await expect(unpacking).rejects.toThrow(ArtifactInvalidError);
+  expect(await files.readLink(`${files.root}/target/link`)).toBe("../outside");
+  expect(await files.list(`${files.root}/outside`, 10)).toEqual([]);
+});

@@ -47,6 +47,9 @@ export async function unpackTarGz(
       lastParent = parent;
     }
     if (entry.type === "Directory") return;
+    const { linkPath } = entry;
+    // The port never follows a link, so a later entry cannot be written through it.
+    if (linkPath !== undefined) return blameArtifact(entry.path, () => files.createLink(path, linkPath));
     const mode = (entry.mode & 0o111) === 0 ? stagedFileMode : executableMode;
     const file = { name: entry.path, path, mode, modifiedAt: entry.modifiedAt, content };
     if (entry.sizeBytes > smallFiles.maxBytes) await writeFile(files, file);
@@ -77,12 +80,14 @@ export class Guard {
   }
 
   admit({ path, type, linkPath, sizeBytes }: TarEntry): void {
-    if (type !== "File" && type !== "Directory") {
+    const isAllowedLink = this.#limits.allowsLinks && type === "SymbolicLink" && linkPath !== undefined;
+    if (type !== "File" && type !== "Directory" && !isAllowedLink) {
       throw new ArtifactInvalidError(
         `"${path}" is of type ${type}; an archive can contain only files and directories, not links or devices`,
       );
     }
-    if (linkPath !== undefined) throw new ArtifactInvalidError(`"${path}" is a link to "${linkPath}"`);
+    if (linkPath !== undefined && !isAllowedLink)
+      throw new ArtifactInvalidError(`"${path}" is a link to "${linkPath}"`);
     const violation = checkRelativePath(path);
     if (violation !== undefined)
       throw new ArtifactInvalidError(`the archive has an unsafe entry: ${violation.message}`);

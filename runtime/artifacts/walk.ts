@@ -7,7 +7,9 @@ import { ArtifactInvalidError } from "#stores/port.ts";
 export interface TreeEntry {
   /** Path below the directory that was walked. */
   readonly path: string;
-  readonly type: "File" | "Directory";
+  readonly type: "File" | "Directory" | "SymbolicLink";
+  /** The target of a symbolic link. */
+  readonly target?: string | undefined;
   readonly info: FileInfo;
 }
 
@@ -53,7 +55,7 @@ interface Level {
  * current entry's ancestors are held in memory, and their entries count against the budget as soon as they are listed.
  *
  * @param budget shared by trees that have a combined limit; by default, this tree alone has the limit in `limits`
- * @throws ArtifactInvalidError for anything but regular files and directories, for names that cannot be restored, and when a
+ * @throws ArtifactInvalidError for anything but regular files, directories and allowed links, for names that cannot be restored, and when a
  * limit is exceeded
  */
 export async function* walkTree(
@@ -85,14 +87,18 @@ export async function* walkTree(
         continue;
       }
       const path = `${below}${next.value.name}`;
-      const type = plainKind(next.value, `${what}: "${path}"`);
+      const isAllowedLink = limits.allowsLinks && next.value.kind === "Symlink" && next.value.validName;
+      const target = isAllowedLink
+        ? await blameArtifact(what, () => files.readLink(`${directory}/${path}`))
+        : undefined;
+      const type = target ? "SymbolicLink" : plainKind(next.value, `${what}: "${path}"`);
       const violation = checkRelativePath(path);
       if (violation !== undefined) {
         throw new ArtifactInvalidError(`${what}: ${violation.message}; ${violation.advice}`);
       }
       if (type === "File") bytes += next.value.sizeBytes;
       if (bytes > limits.bytes) throw new ArtifactInvalidError(`${what} contains more than ${showBytes(limits.bytes)}`);
-      yield { path, type, info: next.value };
+      yield { path, type, target, info: next.value };
       if (type === "Directory") await enter(`${path}/`);
     }
   } finally {
