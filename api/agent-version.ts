@@ -35,6 +35,8 @@ export const agentVersions = {
   retrySelection: 7,
   /** Saves and restores workspaces. */
   savedWorkspaces: 7,
+  /** Adds `storeSource`, and unpacks the symbolic links of a source. */
+  gitSources: 8,
   /** Restores version 2 of saved workspaces. */
   exactWorkspaces: 8,
   /** Stores and sweeps the sources of Workflows. */
@@ -93,6 +95,7 @@ export function requiredAgentVersion({ spec, status }: Pick<Run, "spec" | "statu
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
   if (initialInputOf(spec) !== undefined) return agentVersions.initialFiles;
   if (task?.retentionDays !== undefined && task.shared === undefined) return agentVersions.artifactRetention;
+  if (task?.storeSource !== undefined) return agentVersions.gitSources;
   if (task?.shared?.maskedKeys !== undefined) return agentVersions.maskedKeys;
   if (identity !== undefined) return agentVersions.identity;
   if (isAnySet(retryPolicy?.maxBackoff, retryPolicy?.retryableExitCodes)) return agentVersions.retrySelection;

@@ -6,6 +6,7 @@
 import { parseTime, timestamp } from "#util/time.ts";
 import { maxExpiryRecords } from "./artifact-retention.ts";
 import { batchEntry } from "./batches.ts";
+import { gitSourceArtifact } from "./git-source.ts";
 import type { ArtifactRef } from "./kinds/artifact-ref.ts";
 import type { Run } from "./kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "./kinds/workflow-run.ts";
@@ -62,7 +63,7 @@ export function expiryTime({ retentionSeconds }: ArtifactRef, lifetime: Artifact
 
 /** An artifact that has expired or has been deleted never becomes available again. */
 export function artifactState(ref: ArtifactRef, lifetime: ArtifactLifetime, now: number): ArtifactState {
-  if (isBatchResult(ref)) return "Available";
+  if (ref.name === gitSourceArtifact || isBatchResult(ref)) return "Available";
   const { completionTime, deletedUpTo, expiredArtifacts = [] } = lifetime;
   // The first comparison does not depend on the clock of the agent that stored the artifact.
   if (isAtOrBefore(completionTime, deletedUpTo) || isAtOrBefore(ref.createdAt, deletedUpTo)) return "Deleted";

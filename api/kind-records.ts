@@ -356,6 +356,7 @@ const workflowRun = defineKind({
     artifacts: [
       ...submittedSources(spec).map(({ ref }) => ref),
       ...(status?.sources ?? []).map(({ artifact }) => artifact),
+      ...(status?.gitSources ?? []).map(({ artifact }) => artifact),
       ...[spec.inputs, status?.inputs].flatMap(inputArtifacts).map(([, ref]) => ref),
       ...Object.values(status?.jobs ?? {}).flatMap((job) => Object.values(job.artifacts ?? {})),
     ],

@@ -12,7 +12,7 @@ export interface ReasonInfo {
 const failures = {
   Timeout: ["The attempt exceeded its timeout.", "Increase the timeout, or make the program faster."],
   SourceFailed: [
-    "The Run's source could not be fetched or written to disk.",
+    "The source of a Run or a Workflow could not be fetched or written to disk.",
     "The message contains the error. For Git, check repoURL and commitSHA, and that the repository is reachable. For a folder, deploy it again.",
   ],
   ArtifactInputFailed: [
@@ -275,8 +275,8 @@ const workflow = {
     "If you expected instances, check the value from which the matrix is computed.",
   ],
   LeftOut: [
-    "A job of a GitHub workflow was skipped because no machine matches its `runs-on` labels, or because `--job` or `--matrix` did not select it.",
-    "To run the job on this machine anyway, add `--platform LABEL=this-machine`.",
+    "A job of a GitHub workflow was skipped because no machine matches its `runs-on` labels, or because `--job` or `--matrix` did not select it. The job `source` is skipped if the run has already fetched the same Git source.",
+    "To run a GitHub job on this machine anyway, add `--platform LABEL=this-machine`.",
   ],
   SkippedByUser: [
     "The job did not succeed, and a user skipped it, so the run continued without it.",
@@ -354,7 +354,7 @@ const action = {
     "List the jobs with krt workflow get NAME, and select a failed job with --job.",
   ],
   CannotSkipJob: [
-    "A selected job has a gate that a Skip action must not pass, or depends on a job that is also selected or must run again. Nothing was changed.",
+    "A selected job fetches the source, has a gate that a Skip action must not pass, or depends on a job that is also selected or must run again. Nothing was changed.",
     "To run the job again instead, use krt workflow retry NAME.",
   ],
   CannotContinueJob: [

@@ -312,6 +312,16 @@ spec:
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               minLength: 1
                               maxLength: 253
+                        storeSource:
+                          description: Stores the files of `source.repoURL` as an artifact that does not expire, instead of running a program. The output `commit` has the ID of the commit.
+                          type: object
+                          properties:
+                            directory:
+                              description: Directory to store. Defaults to the whole repository.
+                              type: string
+                              pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                              minLength: 1
+                              maxLength: 4096
                         cache:
                           description: Lets the program use the namespace's caches in the Runtime's artifact store. The controller sets this field for the steps of workflows. If the Runtime keeps caches, the program gets the variable `KRUNTIME_CACHE_DIR`.
                           type: object

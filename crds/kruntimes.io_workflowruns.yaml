@@ -875,6 +875,164 @@ spec:
                       description: Value of `github.actor`.
                       type: string
                       maxLength: 256
+                commit:
+                  description: ID of the commit that the jobs use, if the Workflow has `source.git`.
+                  type: string
+                  maxLength: 64
+                gitSources:
+                  description: The Git sources that were fetched. A top-level run also lists the sources of its called Workflows and earlier attempts.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - git
+                      - commit
+                      - artifact
+                    properties:
+                      git:
+                        description: The Workflow's `source.git`, with its expressions evaluated.
+                        type: object
+                        required:
+                          - repoURL
+                          - runs-on
+                        properties:
+                          repoURL:
+                            description: HTTPS or SSH URL of the repository.
+                            type: string
+                            minLength: 1
+                            maxLength: 2048
+                          commitSHA:
+                            description: Branch, tag or full commit ID. Defaults to the default branch. Can contain expressions that read `inputs`.
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                          credentialsSecretName:
+                            description: Name of a Secret with Git credentials. The Secret must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            minLength: 1
+                            maxLength: 253
+                          directory:
+                            description: Directory in the repository whose contents the jobs get. Defaults to the whole repository.
+                            type: string
+                            pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                            minLength: 1
+                            maxLength: 4096
+                          runs-on:
+                            description: Name of the Runtime that fetches the repository. It must have the same artifact store as the Runtimes of the jobs.
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            minLength: 1
+                            maxLength: 253
+                      commit:
+                        description: ID of the commit.
+                        type: string
+                        maxLength: 64
+                      artifact:
+                        description: The files of the commit.
+                        type: object
+                        x-kubernetes-validations:
+                          - rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)"
+                            message: location must match driver
+                        required:
+                          - name
+                          - driver
+                          - type
+                          - location
+                          - sizeBytes
+                          - digest
+                        properties:
+                          name:
+                            description: File name of the artifact.
+                            type: string
+                            minLength: 1
+                            maxLength: 255
+                          driver:
+                            description: Type of the store that holds the artifact.
+                            type: string
+                            enum:
+                              - Filesystem
+                              - S3
+                          type:
+                            description: Whether the artifact is a file or a directory. A directory is stored as a tar.gz archive.
+                            type: string
+                            enum:
+                              - File
+                              - Directory
+                          location:
+                            description: Where the artifact is stored. Exactly one field must be set, and it must match `driver`.
+                            type: object
+                            x-kubernetes-validations:
+                              - rule: has(self.filesystem) != has(self.s3)
+                                message: exactly one of filesystem and s3 must be set
+                            properties:
+                              filesystem:
+                                description: Location of the artifact in a filesystem store.
+                                type: object
+                                required:
+                                  - path
+                                properties:
+                                  path:
+                                    description: Path of the artifact, relative to the root of the store.
+                                    type: string
+                                    pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    minLength: 1
+                                    maxLength: 4096
+                                  volumeClaimName:
+                                    description: Name of the PersistentVolumeClaim that holds the store.
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                              s3:
+                                description: Location of the artifact in an S3 store.
+                                type: object
+                                required:
+                                  - bucket
+                                  - key
+                                properties:
+                                  bucket:
+                                    description: Name of the bucket.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 255
+                                  key:
+                                    description: Key of the object.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 4096
+                          sizeBytes:
+                            description: Size of the stored artifact in bytes.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                          digest:
+                            description: SHA-256 digest of the stored artifact.
+                            type: string
+                            pattern: ^sha256:[0-9a-f]{64}$
+                            maxLength: 71
+                          contentType:
+                            description: Media type of the artifact.
+                            type: string
+                            maxLength: 255
+                          executable:
+                            description: Whether the file was executable. The executable bit is restored when the artifact is downloaded.
+                            type: boolean
+                          modifiedAt:
+                            description: Modification time of the file. It is restored when the artifact is downloaded.
+                            type: string
+                            format: date-time
+                          createdAt:
+                            description: Time at which the artifact was stored.
+                            type: string
+                            format: date-time
+                          retentionSeconds:
+                            description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
+                            type: integer
+                            format: int64
+                            minimum: 1
                 concurrency:
                   description: Concurrency groups that the run and its jobs currently belong to.
                   type: array

@@ -35,7 +35,9 @@ function jobsWithArtifacts(plan: WorkflowPlan): JobPlan[] {
 }
 
 const usesArtifacts = (step: StepPlan): boolean =>
-  step.artifacts.length > 0 || builtinInfo(usesOf(step) ?? "")?.name.endsWith("-artifact") === true;
+  step.work.kind === "fetch" ||
+  step.artifacts.length > 0 ||
+  builtinInfo(usesOf(step) ?? "")?.name.endsWith("-artifact") === true;
 
 function usesOf({ work }: StepPlan): string | undefined {
   if (work.kind === "github" && "form" in work.step) return work.step.form.step.uses;

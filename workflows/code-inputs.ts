@@ -44,10 +44,11 @@ export function codeInputs({ workflow, workflows, actions }: Snapshot, names: re
   return names.filter((name) => includes(selecting, name.toLowerCase()));
 }
 
-/** Returns the images of a job, and the variables that a checkout uses as its defaults. */
-function ownSelectors({ container, services, env }: Node): unknown[] {
+/** Returns the ref of a source, the images of a job, and the variables that a checkout uses as its defaults. */
+function ownSelectors({ container, services, env, git }: Node): unknown[] {
   const containers = [container, ...valuesOf(services, () => true)];
   return [
+    isObject(git) ? git.commitSHA : undefined,
     ...containers.map((each) => (isObject(each) ? each.image : each)),
     ...valuesOf(env, (key) => sourceOverride.test(key)),
   ];

@@ -12,6 +12,7 @@ import { limits } from "./expressions/limits.ts";
 import { type Scope, workflowScopes } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { following } from "./follow-uses.ts";
+import { withSourceJob } from "./git/compile.ts";
 import { buildGraph } from "./graph.ts";
 import { checkIdentifiers } from "./identifiers.ts";
 import { compileInputs } from "./inputs.ts";
@@ -70,7 +71,7 @@ function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowP
   const compiled = yield* compileGraph(spec, where, uses);
   const errors = [...checkDuration(under(where.path, "timeout"), timeout), ...(compiled.ok ? [] : compiled.errors)];
   if (!compiled.ok || errors.length > 0) return { ok: false, errors };
-  return { ...compiled, plan: { ...compiled.plan, timeout, ttlSecondsAfterFinished } };
+  return { ...compiled, plan: { ...withSourceJob(compiled.plan, where.path), timeout, ttlSecondsAfterFinished } };
 }
 
 function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowPlan>> {

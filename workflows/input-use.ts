@@ -7,6 +7,7 @@ import {
   artifactsUsedBy,
   type EnvPlan,
   type Flag,
+  fetchOf,
   type JobPlan,
   type StepPlan,
   stepsOf,
@@ -17,13 +18,28 @@ import { stepKind } from "./steps/kinds.ts";
 
 /**
  * Reports whether a job uses one of these inputs outside its matrix. Workflow variables count as part of every job with steps.
+ * An input that selects the commit counts for every job, so that no result or approval of other code is kept.
  */
-export function usesInputs(plan: Pick<WorkflowPlan, "env">, job: JobPlan, names: ReadonlySet<string>): boolean {
+export function usesInputs(
+  plan: Pick<WorkflowPlan, "env" | "source">,
+  job: JobPlan,
+  names: ReadonlySet<string>,
+): boolean {
   // Any step of a GitHub job can read the inputs from the event file.
   if (job.github !== undefined) return names.size > 0;
+  if (anyUses(inTemplate(plan.source?.fetch?.ref), names)) return true;
+  if (fetchOf(job) !== undefined) return false;
   if (artifactsUsedBy(job).some(([, source]) => !isFromJob(source) && names.has(source.input))) return true;
+  return anyUses(withInherited(plan, job), names);
+}
+
+/** Whether a job reads `run.commit`. */
+export const usesCommit = (plan: Pick<WorkflowPlan, "env">, job: JobPlan): boolean =>
+  anyUses(withInherited(plan, job), new Set(["commit"]), "run");
+
+function withInherited(plan: Pick<WorkflowPlan, "env">, job: JobPlan): Expression[] {
   const inherited = jobKind(job.work).inheritsEnv ? inEnv(plan.env) : [];
-  return anyUses([...inherited, ...inJob(job)], names);
+  return [...inherited, ...inJob(job)];
 }
 
 /** Whether the outputs of the workflow use one of these inputs. */

@@ -1,6 +1,7 @@
 import type { FieldError } from "#api/field-error.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
+import type { GitSource } from "#api/kinds/git-source.ts";
 import type { GithubCaller, WorkflowGithub } from "#api/kinds/github.ts";
 import type { Approvers, JobBatch, JobSpec } from "#api/kinds/job.ts";
 import type { RunInstall } from "#api/kinds/run.ts";
@@ -100,6 +101,14 @@ export interface GithubWork {
   readonly step: ListedStep;
 }
 
+/** The step that fetches a Workflow's Git source. */
+export interface FetchWork {
+  readonly kind: "fetch";
+  readonly git: GitSource;
+  /** `commitSHA`. */
+  readonly ref: Template;
+}
+
 /** A step of a job or an Action. In an Action, it is always a script and downloads no artifacts. */
 export interface StepPlan {
   readonly name: string;
@@ -117,7 +126,7 @@ export interface StepPlan {
   readonly continueOnError: Flag;
   readonly retry?: RetryPlan;
   readonly artifacts: readonly ArtifactSource[];
-  readonly work: ScriptWork | GateWork | ActionWork | BuiltInWork | GithubWork;
+  readonly work: ScriptWork | GateWork | ActionWork | BuiltInWork | GithubWork | FetchWork;
 }
 
 /** One combination of the values of a matrix. */
@@ -225,6 +234,7 @@ export type GithubPlan = Omit<WorkflowGithub, "workflow"> & { readonly workflow:
 
 /** The files that the jobs of a workflow start with. */
 export interface SourcePlan {
+  readonly fetch?: FetchWork;
   readonly artifact?: ArtifactRef;
   readonly install?: RunInstall;
 }
@@ -331,6 +341,12 @@ export const callOf = ({ work }: Pick<JobPlan, "work">): WorkflowWork | undefine
 /** Returns the work of a gate step. */
 export const gateOf = ({ work }: Pick<StepPlan, "work">): GateWork | undefined =>
   work.kind === "gate" ? work : undefined;
+
+/** Returns the work of the job that fetches the Git source. */
+export function fetchOf(job: Pick<JobPlan, "work">): FetchWork | undefined {
+  const work = stepsOf(job)[0]?.work;
+  return work?.kind === "fetch" ? work : undefined;
+}
 
 /** An empty script. */
 export const noScript: ScriptWork = { kind: "run", run: { text: "", expressions: [] } };

@@ -1,14 +1,16 @@
 /** Selects the jobs of a finished run that run again. */
 
+import { sourceJobId } from "#api/git-source.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { failsRun } from "#machines/work/derive.ts";
 import { jsonEqual } from "#util/json.ts";
-import { matrixUsesInputs, usesInputs, usesStrategy } from "./input-use.ts";
+import { matrixUsesInputs, usesCommit, usesInputs, usesStrategy } from "./input-use.ts";
 import { instanceKey, instancesOf } from "./matrix.ts";
 import { matchesNode, type Node, type NodeFieldSelector } from "./node-field-selector.ts";
-import { callOf, gateOf, hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
+import { callOf, fetchOf, gateOf, hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
 import { isCleanupJob, isNoLongerExcluded, isNowExcluded, toleratesCancellationOf } from "./retry-conditions.ts";
+import { receivesSource } from "./source.ts";
 import { stepKind } from "./steps/kinds.ts";
 import { type UndoContext, undoneJobs } from "./undone-jobs.ts";
 import { headValues, memberOf } from "./values.ts";
@@ -63,12 +65,19 @@ export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): R
   for (const id of outdatedApprovals(plan, jobs, choice.changed)) set.set(id, "all");
   if (set.size > 0) {
     for (const [id, job] of plan.jobs) if (joinsEveryRetry(job, jobs, choice.values)) set.set(id, "all");
+    for (const { id } of jobsLackingSource(plan, jobs)) set.set(id, "all");
     addDependentsAndUndone(plan, jobs, choice.values, set);
     addStoppedApprovals(plan, jobs, choice, set);
   }
   const error = [...wrong].find(([id]) => set.get(id) !== "all");
   if (error !== undefined) return { ok: false, message: error[1] };
   return { ok: true, set: new Map(plan.order.flatMap((id) => entryOf(set, id))) };
+}
+
+/** If the Git source was not fetched, returns the job that fetches it, and the jobs that need its files or its commit. */
+function jobsLackingSource(plan: WorkflowPlan, jobs: Jobs): JobPlan[] {
+  if (plan.source?.fetch === undefined || !hasWorkLeft(memberOf(jobs, sourceJobId))) return [];
+  return [...plan.jobs.values()].filter((job) => fetchOf(job) || receivesSource(plan, job) || usesCommit(plan, job));
 }
 
 function joinsEveryRetry(job: JobPlan, jobs: Jobs, values: RunValues): boolean {
@@ -181,6 +190,8 @@ function chosenOf(
   choice: RetryChoice,
 ): Rerun | { readonly error: string } | undefined {
   if (usesInputs(plan, job, choice.changed)) return "all";
+  // Even `restartSuccessful` keeps the commit.
+  if (fetchOf(job) !== undefined && !hasWorkLeft(memberOf(jobs, job.id))) return undefined;
   const hasOther = matrixUsesInputs(job, choice.changed);
   const keys = instanceKeys(jobs, job.id);
   if (keys.length === 0) {

@@ -9,31 +9,32 @@ import { forbidden, invalid, required } from "#api/validation/rule.ts";
 import { type StoreOwner, unreadable } from "./artifacts.ts";
 import { builtinInfo } from "./built-in-actions.ts";
 import { type FieldError, under } from "./field-error.ts";
+import { compileFetch } from "./git/compile.ts";
 import { compileInstall } from "./install.ts";
 import { callOf, type JobPlan, type SourcePlan, type StepPlan, stepsOf, type WorkflowPlan } from "./plan.ts";
 
 /** @param specPath the path of the Workflow's spec */
-export function compileSource(
-  { source }: WorkflowSpec,
-  specPath: string,
-  errors: FieldError[],
-): SourcePlan | undefined {
+export function compileSource(spec: WorkflowSpec, specPath: string, errors: FieldError[]): SourcePlan | undefined {
+  const { source } = spec;
   if (source === undefined) return undefined;
   const at = under(specPath, "source");
-  const { path, artifact } = source;
-  if (path !== undefined && artifact !== undefined) {
+  const { path, artifact, git } = source;
+  const fetch = git && compileFetch(git, spec, specPath, errors);
+  if (git !== undefined && (path ?? artifact) !== undefined) {
+    errors.push(invalid(at, "the source has both a folder and a Git repository", "Remove one of them."));
+  } else if (path !== undefined && artifact !== undefined) {
     errors.push(invalid(at, "the source has both path and artifact", "Remove one of them."));
   } else if (path !== undefined) {
     const advice =
       "Use `krt workflow deploy -f FILE`, which uploads the folder. With kubectl or a GitOps tool, use source.git instead.";
     errors.push(forbidden(under(at, "path"), `the cluster cannot read the local folder "${path}"`, advice));
-  } else if (artifact === undefined) {
+  } else if (artifact === undefined && git === undefined) {
     errors.push(required(at, "the source does not specify any files", "Set path to a folder, or set git."));
-  } else if (artifact.type !== "Directory") {
+  } else if (artifact !== undefined && artifact.type !== "Directory") {
     errors.push(invalid(under(at, "artifact", "type"), "the source is not a directory", "Set path to a folder."));
   }
   const install = source.install && compileInstall(source.install, under(at, "install"), errors);
-  return { ...(artifact && { artifact }), ...(install && { install }) };
+  return { ...(artifact && { artifact }), ...(fetch && { fetch }), ...(install && { install }) };
 }
 
 /** A called Workflow gets only the source that it declares. */
@@ -64,14 +65,16 @@ function replacesWorkingDirectory({ work }: StepPlan): boolean {
 interface JobInRun {
   readonly plan: WorkflowPlan;
   readonly job: JobPlan;
+  /** The files of the Git source, once the run has a commit. */
+  readonly gitArtifact?: ArtifactRef | undefined;
 }
 
 /**
  * Returns the input that delivers the source, if the job gets it. Every Run of the job has this input, because any of them
  * can be the first to reach a Pod. The agent unpacks it only once.
  */
-export function sourceInputs({ plan, job }: JobInRun): RunArtifactInput[] {
-  const ref = plan.source?.artifact;
+export function sourceInputs({ plan, job, gitArtifact }: JobInRun): RunArtifactInput[] {
+  const ref = plan.source?.artifact ?? gitArtifact;
   return ref !== undefined && receivesSource(plan, job) ? [{ ref, path: initialPath, initial: true }] : [];
 }
 

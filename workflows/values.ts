@@ -56,12 +56,12 @@ export function runValues(run: WorkflowRun, inputs: RunValues["inputs"], plan?: 
   const { name, namespace = "" } = run.metadata;
   const uid = originalUidOf(run);
   const workflow = run.spec.workflowRef?.name ?? "";
-  const { phase, attempt = 1, reason = "", message = "" } = run.status ?? {};
+  const { phase, attempt = 1, reason = "", message = "", commit = "" } = run.status ?? {};
   // In other phases, the reason describes a finished run or what the run is waiting for.
   const why = phase === "Stopping" ? { reason, message } : { reason: "", message: "" };
   return {
     inputs,
-    run: { name, uid, namespace, workflow, attempt, ...why, ...scheduleValues(run.spec.scheduledTime) },
+    run: { name, uid, namespace, workflow, attempt, commit, ...why, ...scheduleValues(run.spec.scheduledTime) },
   };
 }
 

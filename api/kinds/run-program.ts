@@ -115,6 +115,15 @@ export const Mode = Type.Object(
               },
             ),
           ),
+          storeSource: Type.Optional(
+            Type.Object(
+              { directory: Type.Optional(WorkingPath("Directory to store. Defaults to the whole repository.")) },
+              {
+                description:
+                  "Stores the files of `source.repoURL` as an artifact that does not expire, instead of running a program. The output `commit` has the ID of the commit.",
+              },
+            ),
+          ),
           cache: Type.Optional(
             Type.Object(
               {

@@ -18,6 +18,7 @@ import {
 } from "../schema.ts";
 import { jobPhases, stepPhases, workflowRunPhases } from "../workflow-phases.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
+import { gitStatusFields } from "./git-source.ts";
 import { GithubCaller, WorkflowRunGithub } from "./github.ts";
 import { HistoryFields } from "./history.ts";
 import { Jobs } from "./job.ts";
@@ -514,6 +515,7 @@ export const WorkflowRunStatus = Type.Object(
       }),
     ),
     trigger: Type.Optional(Trigger),
+    ...gitStatusFields,
     concurrency: Type.Optional(
       AtomicList(ConcurrencyStatus, {
         description: "Concurrency groups that the run and its jobs currently belong to.",

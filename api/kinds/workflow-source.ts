@@ -3,6 +3,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { AtomicList, Described, Enum, ObjectName } from "../schema.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
+import { GitSource } from "./git-source.ts";
 import { WorkflowInstall } from "./workflow-install.ts";
 
 export const WorkflowSource = Type.Object(
@@ -15,6 +16,7 @@ export const WorkflowSource = Type.Object(
         maxLength: 4096,
       }),
     ),
+    git: Type.Optional(GitSource),
     artifact: Type.Optional(Described(ArtifactRef, "The stored folder, as an artifact of type `Directory`.")),
     install: Type.Optional(WorkflowInstall),
   },

@@ -11,16 +11,33 @@ const overSsh = /^ssh:\/\/|^[^/:]+@[^/:]+:/;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is excluded
 const ref = /^(?!-)(?!.*\.\.)[^\u0000-\u0020\u007f~^:?*[\\]+$/;
 
+export const runSource: Rule<Run> = ({ spec }) => [
+  ...repositoryErrors(spec.source ?? {}, "spec.source"),
+  ...storeSourceErrors(spec),
+];
+
+function storeSourceErrors({ source, mode }: Run["spec"]): FieldError[] {
+  const { storeSource, ...others } = mode?.task ?? {};
+  if (storeSource === undefined) return [];
+  if (source?.repoURL === undefined)
+    return [required("spec.source.repoURL", "storeSource requires a Git repository", "Set it, or remove storeSource.")];
+  return Object.keys(others).map((field) =>
+    forbidden(`spec.mode.task.${field}`, `a task with storeSource cannot have ${field}`, "Remove it."),
+  );
+}
+
 /** The repository URL must be valid and must not contain credentials, because anyone who can read Runs can see it. */
-export const runSource: Rule<Run> = ({ spec }) => {
-  const { repoURL, commitSHA, credentialsSecretName } = spec.source ?? {};
+export function repositoryErrors(
+  { repoURL, commitSHA, credentialsSecretName }: NonNullable<Run["spec"]["source"]>,
+  path: string,
+): FieldError[] {
   return [
-    ...(repoURL === undefined ? [] : checkURL(repoURL)),
+    ...(repoURL === undefined ? [] : checkURL(repoURL, `${path}.repoURL`)),
     ...(repoURL === undefined || credentialsSecretName !== undefined || !overSsh.test(repoURL)
       ? []
       : [
           required(
-            "spec.source.credentialsSecretName",
+            `${path}.credentialsSecretName`,
             "cloning over SSH requires a private key and known hosts",
             "Specify a Secret with the keys ssh-privatekey and known_hosts, and add it to the Runtime's spec.secrets. Alternatively, use an HTTPS URL.",
           ),
@@ -29,16 +46,15 @@ export const runSource: Rule<Run> = ({ spec }) => {
       ? []
       : [
           invalid(
-            "spec.source.commitSHA",
+            `${path}.commitSHA`,
             `"${commitSHA}" is not a valid commit, tag or branch name`,
             "Specify a commit, a tag or a branch, or omit the field to use the default branch.",
           ),
         ]),
   ];
-};
+}
 
-function checkURL(text: string): FieldError[] {
-  const path = "spec.source.repoURL";
+function checkURL(text: string, path: string): FieldError[] {
   const [, scheme, user = ""] = /^([A-Za-z]+):\/\/([^/]*)@/.exec(text) ?? [];
   // In an HTTPS URL, a user name without a password is often a token.
   if (user.includes(":") || scheme?.toLowerCase() === "https") {

@@ -60,6 +60,7 @@ export const runIsolation: Rule<Run> = ({ spec }) =>
 export const runPaths: Rule<Run> = ({ spec }) => {
   const inputs = spec.artifactInputs ?? [];
   return [
+    ...checkPath("spec.mode.task.storeSource.directory", spec.mode?.task?.storeSource?.directory),
     ...checkPath("spec.source.inlinePath", spec.source?.inlinePath),
     ...checkPath("spec.mode.task.entrypoint", spec.mode?.task?.entrypoint),
     ...inputs.flatMap(checkInput),

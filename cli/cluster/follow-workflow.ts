@@ -113,13 +113,15 @@ export async function orderOf(
   run: WorkflowRun,
   { client, namespace }: ClusterContext,
 ): Promise<readonly string[] | undefined> {
+  const { listedJobs } = await import("#workflows/git/listed-jobs.ts");
   const { jobOrder } = await import("#workflows/plain/jobs.ts");
   const { submittedWorkflow } = await import("#sdk/workflows/submitted-workflow.ts");
   const { jobs, workflowRef } = run.spec;
   const read = async (): Promise<Record<string, JobSpec> | undefined> => {
     if (jobs !== undefined || workflowRef === undefined) return jobs;
     const { name } = workflowRef;
-    return ((await submittedWorkflow(client, run)) ?? (await client.of(workflows).get({ name, namespace })).spec).jobs;
+    const submitted = await submittedWorkflow(client, run);
+    return listedJobs(submitted ?? (await client.of(workflows).get({ name, namespace })).spec);
   };
   const found = await read().catch(() => undefined);
   return found && jobOrder(found);

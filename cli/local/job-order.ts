@@ -1,8 +1,8 @@
-import type { JobSpec } from "#api/kinds/job.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
+import { listedJobs } from "#workflows/git/listed-jobs.ts";
 import { jobOrder } from "#workflows/plain/jobs.ts";
-import { member } from "../manifests/members.ts";
 import type { Plan } from "../manifests/plan.ts";
 import type { OrderOf } from "../progress/frame.ts";
 
@@ -17,7 +17,7 @@ export function jobOrders({ definitions }: Pick<Plan, "definitions">, workflowRu
         object.metadata.namespace === metadata.namespace,
     );
     // The API server has accepted both, so the form is known.
-    const jobs = spec.jobs ?? (member(workflow?.object.spec, "jobs") as Record<string, JobSpec> | undefined);
+    const jobs = spec.jobs ?? (workflow && listedJobs(workflow.object.spec as WorkflowSpec));
     if (jobs !== undefined) orders.set(metadata.name, jobOrder(jobs));
   }
   return (name) => orders.get(name);

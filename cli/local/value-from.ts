@@ -4,6 +4,7 @@ import { listedIn } from "#api/references.ts";
 import { runtimes } from "#api/resources.ts";
 import { secrets } from "#kube/builtin.ts";
 import type { Manifest } from "../manifests/manifest.ts";
+import { referencesOf } from "../manifests/references.ts";
 import { runtimeNames } from "../manifests/this-machine.ts";
 import { workflowKeyReferences } from "../manifests/value-from.ts";
 
@@ -14,7 +15,7 @@ const namesOf = (manifests: readonly Manifest[], kind: string): string[] =>
   manifests.filter(({ resource }) => resource.kind === kind).map(({ object }) => object.metadata.name);
 
 /**
- * Lists the Secrets and ConfigMaps of the workflows in the Runtimes that krt has added. A Runtime from a file keeps its
+ * Lists the Secrets and ConfigMaps that the files use in the Runtimes that krt has added. A Runtime from a file keeps its
  * lists, so that it behaves as on a cluster.
  *
  * @param written the manifests that the files contain
@@ -25,9 +26,9 @@ export function withListedReferences(manifests: readonly Manifest[], written: re
     const { name, namespace } = object.metadata;
     if (resource.kind !== runtimes.kind || runtimeNames(written, namespace).includes(name)) return manifest;
     const neighbors = inNamespace(written, namespace);
-    const references = neighbors.flatMap(workflowKeyReferences);
+    const references = [...neighbors.flatMap(workflowKeyReferences), ...neighbors.flatMap(referencesOf)];
     const lists = Object.entries(listedIn).flatMap(([kind, field]) => {
-      const names = new Set(references.filter((each) => each.kind === kind).map((each) => each.name));
+      const names = new Set(references.filter((each) => each.kind === kind && each.name).map((each) => each.name));
       return names.size === 0 ? [] : [[field, [...names]]];
     });
     return { ...manifest, object: { ...object, spec: { ...Object(object.spec), ...Object.fromEntries(lists) } } };

@@ -65,7 +65,7 @@ export function referencesOf({ resource, object }: Manifest): Reference[] {
         ...ofJobs(spec),
       ];
     case "Workflow":
-      return ofJobs(spec);
+      return [...ofGitSource(member(spec, "source", "git")), ...ofJobs(spec)];
     case "Runtime":
       return ["artifactStore.filesystem.volumeClaimName", "workspace.persistentVolumeClaim.claimName"].map((path) => ({
         kind: "PersistentVolumeClaim",
@@ -76,6 +76,11 @@ export function referencesOf({ resource, object }: Manifest): Reference[] {
       return [];
   }
 }
+
+const ofGitSource = (git: unknown): Reference[] => [
+  { kind: "Runtime", name: member(git, "runs-on"), path: "spec.source.git.runs-on" },
+  { kind: "Secret", name: member(git, "credentialsSecretName"), path: "spec.source.git.credentialsSecretName" },
+];
 
 function ofJobs(spec: unknown): Reference[] {
   return entries(member(spec, "jobs")).flatMap(([id, job]) => {

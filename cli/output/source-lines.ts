@@ -5,7 +5,17 @@ import { printable, size } from "#sdk/text.ts";
 const shortDigestLength = 19;
 
 /** Describes the source of a run's Workflow, and the sources of the Workflows that it calls. */
-export function sourceLines({ spec, status }: WorkflowRun): string[] {
+export const sourceLines = (run: WorkflowRun): string[] => [...gitLines(run), ...folderLines(run)];
+
+function gitLines({ status }: WorkflowRun): string[] {
+  return (status?.gitSources ?? []).map(({ git: { repoURL, commitSHA, directory }, commit }) => {
+    const label = commit === status?.commit ? "Source" : "Source of a called Workflow or an earlier attempt";
+    const part = directory === undefined ? "" : `, directory ${directory}`;
+    return printable(`${label}: ${repoURL} (${commitSHA}${part}) at commit ${commit}`);
+  });
+}
+
+function folderLines({ spec, status }: WorkflowRun): string[] {
   return (status?.sources ?? []).map(({ workflow, artifact }) => {
     const label = workflow === spec.workflowRef?.name ? "Source" : `Source of Workflow ${workflow}`;
     return printable(

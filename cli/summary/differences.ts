@@ -1,4 +1,5 @@
 /** The part of the final summary that explains why a result might not be the same on GitHub. */
+import { sourceJobId } from "#api/git-source.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { paint, printable } from "#sdk/text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
@@ -40,6 +41,8 @@ export function differenceLines(runs: readonly WorkflowRun[], used: UsedRuns = n
 /** Returns the jobs and matrix instances that have steps or would have had them, including the jobs of called workflows. */
 function jobsOf(run: WorkflowRun, used: UsedRuns, callers: readonly string[]): { path: string[]; status: JobStatus }[] {
   return Object.entries(run.status?.jobs ?? {}).flatMap(([id, status]) => {
+    // A called Workflow that shares a Git source skips the fetch, which omits no work.
+    if (id === sourceJobId && run.status?.commit !== undefined) return [];
     const path = [...callers, id];
     const called = usedBy(status, used, path.length);
     if (called !== undefined) return jobsOf(called, used, path);

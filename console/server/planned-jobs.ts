@@ -7,6 +7,7 @@ import { controllerRevisions } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { submittedWorkflow } from "#sdk/workflows/submitted-workflow.ts";
+import { listedJobs } from "#workflows/git/listed-jobs.ts";
 import { buildGraph } from "#workflows/graph.ts";
 import { plainJobs } from "#workflows/plain/jobs.ts";
 import type { PlainStep } from "#workflows/plain/model.ts";
@@ -31,7 +32,7 @@ export async function plannedJobs(
   const run = await client.of(workflowRuns).get({ namespace, name });
   const snapshot = await snapshotOf(client, run);
   const workflow = run.spec.jobs === undefined ? await workflowOf(client, run, snapshot) : undefined;
-  const written = run.spec.jobs ?? workflow?.jobs ?? {};
+  const written = run.spec.jobs ?? (workflow ? listedJobs(workflow) : {});
   const jobs = plainJobs({ jobs: written });
   const { order, needs } = buildGraph(jobs, "spec.jobs").graph;
   const called = new Map<string | undefined, WorkflowSpec | undefined>(

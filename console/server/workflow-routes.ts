@@ -3,6 +3,7 @@ import { workflows } from "#api/resources.ts";
 import type { Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
+import { listedJobs } from "#workflows/git/listed-jobs.ts";
 import { buildGraph } from "#workflows/graph.ts";
 import { plainJobs } from "#workflows/plain/jobs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
@@ -27,10 +28,11 @@ export function addWorkflowRoutes(app: FastifyInstance, callerOf: CallerOf, cloc
     async (request) => {
       const { client } = await callerOf(request);
       const { spec } = await client.of(workflows).get(request.params);
-      const { order, needs } = buildGraph(plainJobs({ jobs: spec.jobs }), "spec.jobs").graph;
+      const listed = listedJobs(spec);
+      const { order, needs } = buildGraph(plainJobs({ jobs: listed }), "spec.jobs").graph;
       // Jobs in a dependency cycle have no order, but they are still part of the Workflow.
-      const jobs = [...new Set([...order, ...Object.keys(spec.jobs)])].map((id) => {
-        const { uses, batch, strategy, steps = [] } = spec.jobs[id] ?? {};
+      const jobs = [...new Set([...order, ...Object.keys(listed)])].map((id) => {
+        const { uses, batch, strategy, steps = [] } = listed[id] ?? {};
         const stepCount = `${steps.length} ${steps.length === 1 ? "step" : "steps"}`;
         const work = batch ? "runs a Batch" : uses === undefined ? stepCount : `calls ${uses}`;
         return { id, needs: needs.get(id) ?? [], detail: strategy?.matrix === undefined ? work : `matrix, ${work}` };

@@ -90,6 +90,9 @@ export function createWorkflowRunController(
         next.status?.phase === "Running" &&
         old.metadata.generation === next.metadata.generation;
       controller.enqueue(keyOf(next), { afterMs: isProgress ? debounceMs : 0 });
+      // A called run waits until the top-level run has listed its Git source.
+      if (next.status?.gitSources && !next.status.commit && ownerOf(next))
+        controller.enqueue(keyOf(family.rootOf(next)));
       for (const child of family.below(next)) controller.enqueue(keyOf(child));
       for (const child of informers.workflowRuns.byIndex("owner", next.metadata.uid))
         if (retryByCaller(next, child)) controller.enqueue(keyOf(child));

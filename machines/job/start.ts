@@ -13,6 +13,8 @@ import * as updates from "./status.ts";
 interface Needs {
   /** The phases of the direct and indirect dependencies. */
   readonly needs: readonly JobStatus["phase"][];
+  /** The Workflow has a Git source, and the run does not know its commit yet. */
+  readonly isSourcePending?: boolean;
   /** Explains that the run was started for other jobs only. */
   readonly notSelected?: string;
   readonly now: number;
@@ -21,7 +23,7 @@ interface Needs {
 interface JobIf extends IfResult {
   /** The direct dependencies, followed by the indirect dependencies. */
   readonly dependencies: readonly (Pick<JobStatus, "phase" | "continued"> & { readonly id: string })[];
-  /** Explains that the run excludes the job's platform or matrix values. */
+  /** Explains that the run excludes the job's platform or matrix values, or already has the source that the job would fetch. */
   readonly leftOut?: string;
   readonly isSuspended: boolean;
 }
@@ -87,11 +89,12 @@ export const needsGuards = {
   ...cancelGuards,
   /** The run was started for other jobs only. */
   isNotSelected: (_: unknown, { notSelected }: Needs) => notSelected !== undefined,
-  /** A direct or indirect dependency has not finished. */
-  aNeedIsUnfinished: (_: unknown, { needs }: Needs) => !needs.every(hasEnded),
+  /** A direct or indirect dependency has not finished, or the Git source is still being fetched. */
+  aNeedIsUnfinished: (_: unknown, { needs, isSourcePending = false }: Needs) =>
+    isSourcePending || !needs.every(hasEnded),
   /** A direct or indirect dependency did not succeed, and `if` has no status function. */
   unhandledFailureInNeeds: (_: unknown, event: JobIf) => !event.checksStatus && firstUnsuccessful(event) !== undefined,
-  /** The run excludes the job's platform or matrix values. */
+  /** The run excludes the job's platform or matrix values, or already has the source that the job would fetch. */
   isLeftOut: (_: unknown, { leftOut }: JobIf) => leftOut !== undefined,
 };
 
@@ -134,7 +137,8 @@ export const skipsByIf = [
     guard: { type: "isLeftOut", params: facts<JobIf> },
     target: "Skipped",
     actions: write(leaveOut),
-    description: "The run excludes the job's platform or matrix values.",
+    description:
+      "The run excludes the job's platform or matrix values, or already has the source that the job would fetch.",
     meta: { writer: "controller", reason: "LeftOut" },
   },
 ] as const;
@@ -167,7 +171,7 @@ export const awaitsNeeds = {
     {
       guard: { type: "aNeedIsUnfinished", params: facts<Needs> },
       description:
-        "The job waits for all jobs in `needs`, even if one has failed, so that a cleanup job never starts early.",
+        "The job waits for the Git source and for all jobs in `needs`, even if one has failed, so that a cleanup job never starts early.",
       meta: { writer: "controller" },
     },
   ],

@@ -13,6 +13,7 @@ export const cannotStartReasons = [
   "ArtifactMissing",
   "ArtifactAmbiguous",
   "ArtifactStoreMismatch",
+  "SourceFailed",
   "StatusTooLarge",
   "Superseded",
   "ConcurrencyDeadlock",

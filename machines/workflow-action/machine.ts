@@ -191,7 +191,7 @@ export const workflowActionMachine = setup({
     wouldPassAGate: (_, request: skip.Skip) => skip.findBlockingGate(request) !== undefined,
     /** A selected job has an approved gate, and a later job would use the supplied values. */
     valuesAreNotApproved: (_, request: skip.Skip) => skip.findUnapprovedValues(request) !== undefined,
-    /** An earlier job runs again, and a selected job is a matrix instance, has `undoes`, or would hide the new result from later jobs. */
+    /** A selected job fetches the source. Or an earlier job runs again, and a selected job is a matrix instance, has `undoes`, or would hide the new result from later jobs. */
     aSelectedJobMustRun: (_, request: skip.Skip) => skip.findJobThatMustRun(request) !== undefined,
     /** A supplied output is undeclared or too large, or a job that is not a matrix instance lacks an output. */
     aJobOutputIsInvalid: (_, request: skip.Skip) => skip.findInvalidOutput(request) !== undefined,

@@ -11,6 +11,7 @@ export interface SelectedJob {
   /** For an instance, the ID of its matrix. Otherwise, the same as `id`. */
   readonly job: string;
   readonly ancestors: readonly string[];
+  readonly fetchesSource?: boolean;
   readonly declaredOutputs: readonly string[];
   /** The outputs that every job of its kind has. */
   readonly builtInOutputs: readonly string[];
@@ -79,6 +80,8 @@ export function findUnapprovedValues({ selected, gates }: Skip): string | undefi
 }
 
 export function findJobThatMustRun({ selected }: Skip): string | undefined {
+  const source = selected.find(({ fetchesSource }) => fetchesSource);
+  if (source) return `job ${source.id} cannot be skipped, because other jobs need its files; retry the run instead`;
   const job = selected.find(whyMustRun);
   return (
     job &&

@@ -354,7 +354,7 @@ const statechart = base.createStateConfig({
         JOBS: {
           guard: { type: "jobsChanged", params: ({ event }) => event },
           actions: write(updates.setJobs),
-          description: "The status of a job changed.",
+          description: "The status of a job changed, or a job has fetched a Git source.",
           meta: { writer: "controller" },
         },
         WORKSPACE_WAITS: {

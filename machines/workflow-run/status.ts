@@ -86,17 +86,22 @@ export function start(
 export interface Members {
   readonly jobs: Jobs;
   readonly concurrency?: ConcurrencyStatus[];
+  /** The results of the jobs that fetch Git sources. Only set if they have changed. */
+  readonly git?: Pick<WorkflowRunFields, "commit" | "gitSources">;
 }
 
 /** Whether {@link setJobs} would change anything. */
-export function jobsChanged(fields: WorkflowRunFields, { jobs, concurrency = [] }: Members): boolean {
+export function jobsChanged(fields: WorkflowRunFields, { jobs, concurrency = [], git }: Members): boolean {
+  if (git !== undefined) return true;
   return !jsonEqual(fields.jobs ?? {}, jobs) || !jsonEqual(fields.concurrency ?? [], concurrency);
 }
 
 export function setJobs(
-  { concurrency: _, ...fields }: WorkflowRunFields,
-  { jobs, concurrency = [] }: Members,
+  { concurrency: _, ...old }: WorkflowRunFields,
+  { jobs, concurrency = [], git }: Members,
 ): WorkflowRunFields {
+  const { commit: _commit, gitSources: _sources, ...withoutGit } = old;
+  const fields = git === undefined ? old : { ...withoutGit, ...git };
   return summarized({ ...fields, jobs, progress: progressOf(jobs), ...(concurrency.length > 0 && { concurrency }) });
 }
 

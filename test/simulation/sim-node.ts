@@ -1,6 +1,7 @@
 import { recordsIn } from "#api/log-lines.ts";
 import { encodeRecord } from "#api/log-record.ts";
 import { podVolumes } from "#api/pod-layout.ts";
+import { workflowRuns } from "#api/resources.ts";
 import { type Files, FilesError } from "#files/port.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { memoryTrees } from "#files/testing/memory-trees.ts";
@@ -14,6 +15,7 @@ import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import type { Store } from "#stores/port.ts";
 import type { Defect } from "./defects.ts";
+import { changingRepository } from "./git.ts";
 import type { Life } from "./life.ts";
 import { nodeMachine, SimPod } from "./pod.ts";
 import { simulatedReferences } from "./references.ts";
@@ -153,7 +155,9 @@ export class SimNode {
         store,
         savedWorkspaces: store?.workspaces,
         directorySize: async (path) => ({ bytes: this.bytesOf(path), entries: 0 }),
-        git: { fetch: () => Promise.reject(new Error("there is no git in the simulation")) },
+        git: changingRepository(life.guard("files", pod.files), () =>
+          Math.max(...world.objects(workflowRuns).map(({ status }) => status?.attempt ?? 1)),
+        ),
         references: simulatedReferences,
         // Only Bash functions are simulated, and their workers do not connect to this port.
         workers: new Promise(() => {}),

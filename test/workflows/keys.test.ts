@@ -38,6 +38,7 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
   ],
   "has no effect until at least a day after the run has ended, which no scenario reaches": ["step.retention-days"],
   "replaces a generated key when a scenario is played": ["Workflow.source.artifact"],
+  "needs a real Git server, which the integration tests have": ["Workflow.source.git.credentialsSecretName"],
   "is another spelling of a generated key or action": ["Workflow.true", "WorkflowRun.shutdown"],
   "only matters for deletions, which test/simulation generates": [
     "Workflow.ttlSecondsAfterFinished",
@@ -79,7 +80,7 @@ function* keysOf(schema: Schema, path: string, values: readonly unknown[]): Gene
 
 test("every key of the schemas is either generated or listed as not generated", () => {
   const scenarios = Array.from({ length: 300 }, (_, seed) =>
-    generateScenario(seed, { name: "flow", runtimes: ["bash"], approvers: true, sources: true }),
+    generateScenario(seed, { name: "flow", runtimes: ["bash"], approvers: true, sources: true, git: true }),
   );
   const programs = scenarios.map(({ program }) => program);
   const requests = scenarios

@@ -20,6 +20,7 @@ export const simulatedOptions: ProgramOptions = {
   sources: true,
   approvers: true,
   valueFrom: true,
+  git: true,
   replacesPods: true,
 };
 

@@ -30,13 +30,21 @@ export const scheduledRunContext: Shape = membersOf(
   scheduleNames.map((name) => [name, leaf]),
 );
 
+const runNames = ["name", "uid", "namespace", "workflow", "attempt", "reason", "message", ...scheduleNames];
+
+/** The part of the `run` context that is known before the first job starts. */
+export const startingRunContext: Shape = {
+  ...membersOf(
+    "property",
+    runNames.map((name) => [name, leaf]),
+  ),
+  explain: (name) => (same(name, "commit") ? "run.commit is not known yet when the run starts" : undefined),
+};
+
 /** The `run` context, which describes the WorkflowRun. */
 export const runContext: Shape = membersOf(
   "property",
-  ["name", "uid", "namespace", "workflow", "attempt", "reason", "message", ...scheduleNames].map((name) => [
-    name,
-    leaf,
-  ]),
+  [...runNames, "commit"].map((name) => [name, leaf]),
 );
 
 /** `job`: the current job. `status` is `success`, `failure` or `cancelled`, as on GitHub. */

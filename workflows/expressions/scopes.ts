@@ -9,6 +9,7 @@ import {
   needsContext,
   runContext,
   scheduledRunContext,
+  startingRunContext,
   stepsContext,
   strategyContext,
 } from "./contexts.ts";
@@ -36,12 +37,16 @@ export function workflowScopes(inputs: readonly string[], jobs: readonly NeededJ
   const known = { inputs: inputsContext(inputs), run: runContext };
   return {
     env: scope("a workflow's env", known),
-    head: scope("a workflow's run-name or concurrency", known),
+    head: scope("a workflow's run-name or concurrency", { ...known, run: startingRunContext }),
     outputs: scope("a workflow's outputs", { ...known, jobs: jobsContext(jobs) }),
   };
 }
 
 export const installScope: Scope = scope("source.install.env", {});
+
+/** The `run` context is not available, because it would let a Retry switch the code without a change to the inputs. */
+export const gitRefScope = (inputs: readonly string[]): Scope =>
+  scope("a Git source", { inputs: inputsContext(inputs) });
 
 export const scheduleScope: Scope = scope("a schedule's inputs", { run: scheduledRunContext });
 

@@ -22,17 +22,21 @@ const byField = {
 } as const;
 const fields = Object.keys(byField) as (keyof typeof byField)[];
 
-const byWork: { readonly [Kind in Work["kind"]]: StepKind<Extract<Work, { kind: Kind }>> } = {
+/** The part of a kind that also applies to the steps that no user writes. */
+type CompiledKind<W> = Pick<StepKind<W>, "node" | "templates" | "steps">;
+
+const byWork: { readonly [Kind in Work["kind"]]: CompiledKind<Extract<Work, { kind: Kind }>> } = {
   run: scriptStep,
   action: actionStep,
   gate: gateStep,
   github: githubStep,
   builtIn: builtInStep,
+  fetch: { node: "Step", templates: ({ ref }) => [ref], steps: () => [] },
 };
 
 /** Returns the kind of a compiled step. */
-export function stepKind<W extends Work>(work: W): StepKind<W> {
-  return byWork[work.kind] as StepKind<Work> as StepKind<W>;
+export function stepKind<W extends Work>(work: W): CompiledKind<W> {
+  return byWork[work.kind] as CompiledKind<Work> as CompiledKind<W>;
 }
 
 /** Compiles what a step does. */

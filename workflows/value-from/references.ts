@@ -5,7 +5,7 @@ import { type Reference, referencesIn, type ValueFrom } from "#api/references.ts
 import { tooLong } from "#api/validation/rule.ts";
 import { type FieldError, under } from "../field-error.ts";
 import { jobKind } from "../jobs/kinds.ts";
-import { type EnvPlan, type JobPlan, stepsOf } from "../plan.ts";
+import { type EnvPlan, fetchOf, type JobPlan, stepsOf } from "../plan.ts";
 
 interface Variable {
   readonly valueFrom: ValueFrom;
@@ -35,6 +35,11 @@ function variablesOf(job: JobPlan, workflowEnv: EnvPlan): Variable[] {
 
 /** Returns the objects that the job's Runtime must list. */
 export function referencesOfJob(job: JobPlan, workflowEnv: EnvPlan): Reference[] {
+  const fetch = fetchOf(job);
+  if (fetch !== undefined) {
+    const name = fetch.git.credentialsSecretName;
+    return name === undefined ? [] : [{ kind: "Secret", name, path: under(job.path, "credentialsSecretName") }];
+  }
   return variablesOf(job, workflowEnv).flatMap(({ valueFrom, path, isInAction }) =>
     referencesIn(valueFrom, path).map((reference) => (isInAction ? { ...reference, path } : reference)),
   );

@@ -28,7 +28,7 @@ import { FilteredList, LinkedFilter, useSetFilter } from "../parts/object-list.t
 import { Phase } from "../parts/phase.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
-import { TriggerFacts } from "../parts/trigger.tsx";
+import { Commit, TriggerFacts } from "../parts/trigger.tsx";
 
 export const workflowRunColumns = (
   gates: ReturnType<typeof waitingGates>,
@@ -92,6 +92,12 @@ function Name({ run, gates, waits, isRetried }: NameProps) {
       {(run.status?.attempt ?? 1) > 1 && <small> attempt {run.status?.attempt}</small>}
       {isFromArchive(run) && <small> archived{isRetried && ", retried later"}</small>}
       {parent !== undefined && <small> called by {parent}</small>}
+      {run.status?.commit !== undefined && (
+        <small>
+          {" "}
+          commit <Commit id={run.status.commit} />
+        </small>
+      )}
       {run.status?.trigger !== undefined && (
         <div>
           <small>

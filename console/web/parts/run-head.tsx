@@ -13,7 +13,7 @@ import { parentOf, verbsFor } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { Phase } from "./phase.tsx";
 import { Ago, Duration } from "./time.tsx";
-import { StartedBy, TriggerFacts } from "./trigger.tsx";
+import { Commit, StartedBy, TriggerFacts } from "./trigger.tsx";
 import { Why } from "./why.tsx";
 
 interface Props {
@@ -55,6 +55,11 @@ export function RunHead({ run, called, inputs, may, isExplained, onAction }: Pro
           {spec.workflowRef !== undefined && !isTrial(run) && (
             <span>
               Workflow <a href={objectPath("workflows", namespace, spec.workflowRef.name)}>{spec.workflowRef.name}</a>
+            </span>
+          )}
+          {status?.commit !== undefined && (
+            <span>
+              commit <Commit id={status.commit} />
             </span>
           )}
           {parent !== undefined && (

@@ -10,11 +10,13 @@ export function TriggerFacts({ trigger: { runNumber, event, ref, commit, actor }
       {event}
       {ref !== undefined && ` on ${ref.replace(/^refs\/(heads\/|tags\/)?/, "")}`}
       {" at "}
-      {commit === undefined ? "the latest commit" : <code title={commit}>{commit.slice(0, 7)}</code>}
+      {commit === undefined ? "the latest commit" : <Commit id={commit} />}
       {actor !== undefined && ` by ${actor}`}
     </>
   );
 }
+
+export const Commit = ({ id }: { readonly id: string }) => <code title={id}>{id.slice(0, 7)}</code>;
 
 /** Who or what started a run. Anyone can set the labels, so the submitter that admission recorded always appears too. */
 export function StartedBy({ run: { metadata, spec, status } }: { readonly run: WorkflowRun }) {

@@ -5,7 +5,7 @@ import type { AfterRepeat, GateFacts, SelectedJob, SuppliedOutputs } from "#mach
 import { conditionUsesOutputs } from "#workflows/input-use.ts";
 import { jobKind } from "#workflows/jobs/kinds.ts";
 import { maxOutputs } from "#workflows/outputs.ts";
-import { callOf, gateOf, hasGate, type JobPlan, stepsOf } from "#workflows/plan.ts";
+import { callOf, fetchOf, gateOf, hasGate, type JobPlan, stepsOf } from "#workflows/plan.ts";
 import { wouldRun } from "#workflows/retry-conditions.ts";
 import { bytesOf } from "../status/budget.ts";
 import { calledRunOf } from "./kept-calls.ts";
@@ -17,6 +17,7 @@ export const selectedJobs = (result: SkipResult): SelectedJob[] =>
     id,
     job: job.id,
     ancestors: job.ancestors,
+    ...(fetchOf(job) && { fetchesSource: true }),
     declaredOutputs: [...(callOf(job)?.plan ?? job).outputs.keys()],
     builtInOutputs: jobKind(job.work).outputs ?? [],
     gateGuardsValues: result.gated.includes(job.id),

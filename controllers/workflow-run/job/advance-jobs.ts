@@ -9,6 +9,7 @@ import type { JobPlan, WorkflowPlan } from "#workflows/plan.ts";
 import { limitsOf, memberOf } from "#workflows/values.ts";
 import { GroupMemberships, holdsGroup, whySuperseded } from "../concurrency/memberships.ts";
 import { type RunContext, valuesOf } from "../run/context.ts";
+import { observeGitSources } from "../run/git-sources.ts";
 import { observeEnding } from "../run/observers.ts";
 import { type Budget, growthOf } from "../status/budget.ts";
 import { type AnyJobEffect, advanceJob, advanceMatrixJob } from "./advance.ts";
@@ -49,6 +50,11 @@ export function* advanceJobs(
   const superseded = whySuperseded(status.concurrency?.find(({ job }) => job === undefined));
   // The jobs wait until the run's statechart has handled SUPERSEDED.
   if (superseded !== undefined && !isStopping) return { effects: [] };
+  const git = observeGitSources(context, plan, status);
+  if (git !== undefined) {
+    const { jobs = {}, concurrency = [] } = status;
+    return { event: { type: "JOBS", jobs, concurrency, git }, effects: [] };
+  }
   const result = yield* newAccumulator(context, plan, status);
   for (const id of result.isAdmitted || isStopping ? plan.order : []) {
     const job = plan.jobs.get(id);

@@ -1,9 +1,11 @@
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ConcurrencyStatus, JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { StopRequest } from "#machines/job/cancel.ts";
 import { newJob } from "#machines/job/machine.ts";
 import type { Slots } from "#machines/job/start.ts";
 import { type EnvResult, evaluateEnv } from "#workflows/env.ts";
 import type { ContextValues } from "#workflows/expressions/evaluate.ts";
+import { fetchedFor } from "#workflows/git/fetched.ts";
 import { planOf } from "#workflows/matrix.ts";
 import type { JobPlan, RunValues, WorkflowPlan } from "#workflows/plan.ts";
 import { headValues, type Instance, memberOf } from "#workflows/values.ts";
@@ -25,6 +27,8 @@ export interface RunStop extends StopRequest {
 export interface JobContext extends RunContext {
   readonly plan: WorkflowPlan;
   readonly values: RunValues;
+  /** The files of the Git source, once the run has a commit. */
+  readonly gitArtifact?: ArtifactRef | undefined;
   /** All jobs, before this job advances. Producers advance before consumers. */
   readonly jobs: Jobs;
   /** The space in the status before this job advances. {@link budgetOf} also counts the job's own changes. */
@@ -51,11 +55,14 @@ export interface JobContext extends RunContext {
 /** Returns the part of the context that all jobs of a run share. */
 export function sharedContext(context: RunContext, plan: WorkflowPlan, status: WorkflowRunStatus, runStop?: RunStop) {
   const { run, source, heldBy } = context;
+  const fetch = plan.source?.fetch;
+  // Jobs must see `run.reason` and `run.commit` even if this reconcile has set them.
+  const values = valuesOf({ run: runStop || fetch ? { ...run, status } : run, source });
   return {
     ...context,
     plan,
-    // Cleanup jobs must see `run.reason` even if the run began to stop in this reconcile.
-    values: valuesOf({ run: runStop ? { ...run, status } : run, source }),
+    values,
+    gitArtifact: status.commit ? fetchedFor(status.gitSources, fetch, values)?.artifact : undefined,
     jobs: status.jobs ?? {},
     runBudget: statusBudget(run),
     runStop,

@@ -9,6 +9,7 @@ import { memberOf, progressOfNeeds } from "#workflows/values.ts";
 import { holdsGroup, whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateIf, ifResult } from "../conditions.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
+import { isSourcePending, sourceError, whyAlreadyFetched } from "./observe-source.ts";
 import { cancelFacts, continuedMarker } from "./observe-stop.ts";
 
 /** The observers that every kind of job has. */
@@ -17,11 +18,17 @@ export const needsObservers = {
     const facts = cancelFacts(context);
     return facts && { ...facts, now: context.now };
   },
-  NEEDS_SEEN({ job, jobs, instance, values, now }: JobContext) {
+  NEEDS_SEEN(context: JobContext) {
+    const { job, jobs, instance, values, now } = context;
     const notSelected = values.dialect?.whyNotSelected(instance?.job ?? job.id);
     // A Stop skips a waiting job at once, so a dependency can end before its own dependencies have.
     const needs = job.ancestors.map((id) => (memberOf(jobs, id) ?? newJob()).phase);
-    return { needs, ...(notSelected !== undefined && { notSelected }), now };
+    return {
+      needs,
+      ...(isSourcePending(context) && { isSourcePending: true }),
+      ...(notSelected !== undefined && { notSelected }),
+      now,
+    };
   },
   IF_EVALUATED: (context: JobContext) => observeIf(context, () => whyLeftOut(context)),
 } satisfies Observers<typeof jobMachine, JobContext>;
@@ -77,12 +84,12 @@ export function observeStartError(context: JobContext, findError: () => StartErr
   const message = whySuperseded(membership);
   const error: StartError | undefined =
     message === undefined
-      ? findError()
+      ? (sourceError(context) ?? findError())
       : { reason: membership?.group ? (membership.reason ?? "Superseded") : "ExpressionFailed", message };
   return error && { ...error, ...continuedMarker(context), now };
 }
 
 /** Returns why a job or a matrix instance that is ready to run is left out. */
 export function whyLeftOut(context: JobContext): string | undefined {
-  return context.values.dialect?.whyLeftOut(context.job, jobValuesOf(context));
+  return context.values.dialect?.whyLeftOut(context.job, jobValuesOf(context)) ?? whyAlreadyFetched(context);
 }

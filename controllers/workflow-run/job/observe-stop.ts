@@ -17,6 +17,7 @@ import { whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateFlag, evaluateIf } from "../conditions.ts";
 import { shortMessage } from "../status/budget.ts";
 import { type JobContext, jobTimeoutMs, jobValuesOf, type RunStop } from "./context.ts";
+import { isSourcePending } from "./observe-source.ts";
 
 /** @param isAdmitted whether the run holds its concurrency group, which even its cleanup jobs need */
 export function observeRunStop(
@@ -65,7 +66,7 @@ function cleanupFacts(context: JobContext, { timedOutAt }: RunStop): Partial<Can
     return result.ok ? result.holds : undefined;
   };
   const needs = job.ancestors.map((id) => memberOf(jobs, id) ?? newJob());
-  if (!needs.every(({ phase }) => hasEnded(phase))) return {};
+  if (!needs.every(({ phase }) => hasEnded(phase)) || isSourcePending(context)) return {};
   const value = evaluate(true);
   // A dependency that is slow to clean up must not use up the time of the job that reports it.
   const ends = needs.map(({ completionTime }) => parseTime(completionTime) ?? 0);

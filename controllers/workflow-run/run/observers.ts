@@ -1,3 +1,4 @@
+import { sourceJobId } from "#api/git-source.ts";
 import { deadlineOf } from "#api/job-times.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { replacedAt } from "#api/replaced-run.ts";
@@ -146,12 +147,15 @@ const sumOf = ({ jobs = {} }: WorkflowRunFields) => sumOfJobs(Object.values(jobs
 function readOutputs<Result>(
   evaluate: (...args: Parameters<typeof knownOutputs>) => Result,
   context: RunContext,
-  { jobs }: WorkflowRunFields,
+  { jobs, commit }: WorkflowRunFields,
 ): { values?: Result } & ReturnType<typeof resolveArtifactOutputs> {
   const plan = planIn(context.source);
   if (plan === undefined || jobs === undefined) return {};
   const values = valuesOf(context);
-  const contexts = { ...values, jobs: jobValues(plan.order, jobs, values) };
+  const written = plan.source?.fetch ? plan.order.filter((id) => id !== sourceJobId) : plan.order;
+  // This reconcile may have set the commit.
+  const run = commit === undefined ? values.run : { ...values.run, commit };
+  const contexts = { ...values, run, jobs: jobValues(written, jobs, values) };
   return { values: evaluate(plan.outputs, contexts), ...resolveArtifactOutputs(plan.artifactOutputs, jobs, contexts) };
 }
 

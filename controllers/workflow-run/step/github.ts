@@ -1,6 +1,7 @@
 /** The controller's side of the steps that the GitHub step runner executes. */
 
 import { artifactState, lifetimeOf } from "#api/artifact-expiry.ts";
+import { gitSourceArtifact } from "#api/git-source.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { workflowSecrets } from "#api/labels.ts";
@@ -135,7 +136,7 @@ function availableArtifacts({ relatives, job, jobs, jobStatus: status, root, run
   const all = artifactsOf([...others, ...Object.values({ ...jobs, [job.id]: status })]);
   // After a Retry, the jobs that were kept can still list artifacts that have been removed.
   const { completionTime: _, ...lifetime } = lifetimeOf(root ?? run);
-  return all.filter((ref) => artifactState(ref, lifetime, now) === "Available");
+  return all.filter((ref) => ref.name !== gitSourceArtifact && artifactState(ref, lifetime, now) === "Available");
 }
 
 function reportOf(context: JobContext, work: GithubWork | BuiltInWork, run: Run): StepReport {

@@ -7,7 +7,7 @@ import type { RunLayout } from "#files/layout.ts";
 import type { Cancel } from "#kube/ports.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import type { AttemptOutcome } from "#machines/attempt/outcome.ts";
-import { collectArtifacts } from "#runtime/artifacts/collect.ts";
+import { type CollectRequest, collectArtifacts } from "#runtime/artifacts/collect.ts";
 import { hasInitialFiles } from "#runtime/artifacts/initial-files.ts";
 import type { Retention } from "#runtime/artifacts/retention.ts";
 import { ArtifactInputError, stageInputs } from "#runtime/artifacts/stage.ts";
@@ -146,8 +146,7 @@ export async function upload(
     directory: layout.artifacts,
     runUid: run.metadata.uid,
     runtime: deps.self.runtime,
-    limits: deps.artifactLimits,
-    retention: retentionFor(run, deps),
+    ...storageRules(run, deps),
     stored: new Map<string, ArtifactRef>(),
     reveals: revealing(secrets),
     now: () => deps.clock.now(),
@@ -184,6 +183,13 @@ export async function upload(
     terminated.removeEventListener("abort", startShortLimit);
     await collections?.end(id);
   }
+}
+
+/** A source keeps its symbolic links, and does not expire. */
+function storageRules(run: Run, deps: AgentDeps): Pick<CollectRequest, "limits" | "retention"> {
+  const limits = deps.artifactLimits;
+  if (run.spec.mode?.task?.storeSource === undefined) return { limits, retention: retentionFor(run, deps) };
+  return { limits: { ...limits, tree: { ...limits.tree, allowsLinks: true } } };
 }
 
 function retentionFor({ spec }: Run, { artifactRetentionMs }: AgentDeps): Retention {

@@ -48,6 +48,8 @@ export interface Prepared {
   readonly event: AttemptEvent;
   /** The absolute path of the script. Absent if the arguments are the whole command. */
   readonly script?: string;
+  /** The commit of a Git source. */
+  readonly commit?: string;
   readonly variables?: ProgramEnvironment;
   /** Replaces `variables` for a Run that shares its environment with other Runs. */
   readonly shared?: SharedVariables;
@@ -74,14 +76,14 @@ export async function prepare(
     // This directory holds the request bodies for shell functions.
     if (run.spec.mode?.function !== undefined) await deps.files.makeDirectory(layout.inputs);
     signal.throwIfAborted();
-    const script = await writeSource({ deps, pools }, lookup, run, layout, signal);
+    const source = await writeSource({ deps, pools }, lookup, run, layout, signal);
     const shared =
       sharesIn(run) === undefined ? undefined : await sharedVariables(deps.files, run, layout, variables.env);
     return {
       event: { type: "PREPARED" },
       variables,
       ...(shared && { shared }),
-      ...(script === undefined ? {} : { script }),
+      ...source,
     };
   } catch (error) {
     signal.throwIfAborted();
@@ -145,20 +147,23 @@ async function writeSource(
   run: Run,
   layout: RunLayout,
   signal: AbortSignal,
-): Promise<string | undefined> {
+): Promise<Pick<Prepared, "script" | "commit">> {
   const { files, git } = deps;
   const { source, mode } = run.spec;
   // The saved files of a paused session already contain the source.
-  if (run.status?.snapshot !== undefined) return undefined;
+  if (run.status?.snapshot !== undefined) return {};
   if (source?.inline !== undefined) {
     // A function's source is written to the directory in which its handler looks for other modules and files.
     const path =
       source.inlinePath === undefined
         ? undefined
         : `${sourceDirectory(run.spec, layout)}/${withoutDotPrefix(source.inlinePath)}`;
-    return writeInlineSource(files, layout, source.inline, path);
+    return { script: await writeInlineSource(files, layout, source.inline, path) };
   }
-  if (source?.repoURL === undefined) return writeFolder({ deps, pools }, run, layout, signal);
+  if (source?.repoURL === undefined) {
+    const script = await writeFolder({ deps, pools }, run, layout, signal);
+    return script === undefined ? {} : { script };
+  }
   const secret = source.credentialsSecretName;
   const request = {
     url: source.repoURL,
@@ -166,11 +171,10 @@ async function writeSource(
       ? {}
       : { credentials: gitCredentials(source.repoURL, secret, await lookup.data("Secret", secret)) }),
     ...(source.commitSHA === undefined ? {} : { ref: source.commitSHA }),
-    ...(hasHandler(run) && { entrypoint: false as const }),
+    ...((hasHandler(run) || mode?.task?.storeSource) && { entrypoint: false as const }),
     ...(mode?.task?.entrypoint !== undefined && { entrypoint: mode.task.entrypoint }),
   };
-  const { script } = await pools.clone.run(() => fetchGitSource(files, git, layout, request, signal), signal);
-  return script;
+  return pools.clone.run(() => fetchGitSource(files, git, layout, request, signal), signal);
 }
 
 async function writeFolder(

@@ -21,6 +21,8 @@ export interface GitServer extends AsyncDisposable {
   readonly commits: readonly string[];
   /** Passwords that were sent, in order. */
   readonly passwords: string[];
+  /** Runs a shell script in a clone, pushes its changes to a branch, and returns the new commit id. */
+  push(script: string, branch?: string): Promise<string>;
 }
 
 export interface GitServerOptions {
@@ -58,6 +60,11 @@ export async function startGitServer(options: GitServerOptions): Promise<GitServ
     ca: cert,
     commits,
     passwords,
+    async push(script, branch = "main") {
+      const commit = "git add . && git -c user.name=t -c user.email=t@example.com commit --quiet -m change";
+      const lines = [script, commit, `git push --quiet ../project.git HEAD:refs/heads/${branch}`, "git rev-parse HEAD"];
+      return (await run("sh", ["-ec", lines.join("\n")], { cwd: join(base, "work") })).stdout.trim();
+    },
     async [Symbol.asyncDispose]() {
       server.closeAllConnections();
       await new Promise((done) => server.close(done));

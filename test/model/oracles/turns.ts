@@ -95,9 +95,9 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
     return request && [target, request.reason, request.message];
   },
   NEEDS_SEEN(_, event) {
-    const { needs, notSelected } = event as EventOf<"NEEDS_SEEN">;
+    const { needs, notSelected, isSourcePending } = event as EventOf<"NEEDS_SEEN">;
     if (notSelected !== undefined) return ["Skipped", "LeftOut", notSelected];
-    return needs.some((phase) => !ends.includes(phase)) ? ["stays"] : undefined;
+    return isSourcePending || needs.some((phase) => !ends.includes(phase)) ? ["stays"] : undefined;
   },
   IF_EVALUATED(_, event) {
     const { dependencies, checksStatus, value, leftOut, isSuspended, message } = event as EventOf<"IF_EVALUATED">;

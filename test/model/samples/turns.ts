@@ -43,6 +43,7 @@ export const commonJobSamples: Samples<CommonJobEvent> = {
     { ...needsSeen, needs: ["Succeeded", "Failed"] },
     { ...needsSeen, needs: ["Failed", "Running"] },
     { ...needsSeen, needs: ["Waiting"], notSelected: message },
+    { ...needsSeen, isSourcePending: true },
   ],
   IF_EVALUATED: [
     trueIf,

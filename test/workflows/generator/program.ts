@@ -27,6 +27,8 @@ export interface ProgramOptions {
   readonly approvers?: boolean;
   /** Whether the Runtimes list the Secret and the ConfigMap of the simulation. */
   readonly valueFrom?: boolean;
+  /** Whether the agents can fetch the repository of the simulation. */
+  readonly git?: boolean;
   readonly without?: readonly Feature[];
 }
 

@@ -2,6 +2,7 @@ import { Dice } from "#test/simulation/dice.ts";
 import { interpret } from "../interpreter/interpret.ts";
 import { outputNames } from "../interpreter/skip.ts";
 import type { Attempt, Scenario, TimedAction } from "../scenario.ts";
+import { addGitSources } from "./git.ts";
 import { generateWithCleanup } from "./pipeline.ts";
 import type { Program, ProgramOptions } from "./program.ts";
 import { generateRetry, generateSkip } from "./retry.ts";
@@ -14,6 +15,7 @@ export function generateScenario(seed: number, options: ProgramOptions): Scenari
   const program = generateWithCleanup(dice, new Dice(seed, "cleanup"), options);
   if (options.valueFrom) addValueFrom(new Dice(seed, "valueFrom"), program);
   if (options.sources) addSources(new Dice(seed, "source"), program);
+  if (options.git) addGitSources(new Dice(seed, "git"), program, options.runtimes);
   const reviewDice = new Dice(seed, "review");
   const attempts: Attempt[] = [];
   const predict = (...more: Attempt[]) =>

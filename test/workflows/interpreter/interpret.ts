@@ -34,6 +34,7 @@ export function interpret({ program, attempts }: Scenario, dice: Dice, latencyMs
   let stored = newRunState(workflow, resolveInputs(declarationsOf(workflow), inputs), program.run.scheduledTime);
   const applied = new Set<string>();
   const outcomes: AttemptOutcome[] = [];
+  const commits = new Map<string, string>();
   let durationMs = 0;
   for (const [index, attempt] of attempts.entries()) {
     const { retry = {}, skip } = attempt;
@@ -53,6 +54,8 @@ export function interpret({ program, attempts }: Scenario, dice: Dice, latencyMs
         program,
         time,
         applied,
+        commits,
+        rootAttempt: stored.attempt,
         arePodsReplaced: time.after(attempt.replacePodsAtMs),
         answers: attempt.answers,
         groups: new Map(),
@@ -117,7 +120,10 @@ function runAttempt(environment: Environment, stored: StoredRun, { actions = [] 
       reason,
       outputs,
       executions,
-      jobs: Object.fromEntries([...run.jobs].flatMap(listJob)),
+      jobs: Object.fromEntries([
+        ...(run.git.job ? listJob(["source", run.git.job]) : []),
+        ...[...run.jobs].flatMap(listJob),
+      ]),
     };
   }
   time.spawn(act());

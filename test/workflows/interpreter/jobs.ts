@@ -1,6 +1,7 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import { cleanupLimit, declaredMs } from "./cleanup.ts";
 import { type Contexts, hasStatusFunction, holds, render, tryEvaluate } from "./expressions.ts";
+import { fetchSource, lacksSource } from "./git.ts";
 import { joinGroup } from "./groups.ts";
 import { withArtifactOutputs } from "./passed-artifacts.ts";
 import {
@@ -38,6 +39,7 @@ export function* runWorkflow(state: RunState): Task<JobResult> {
   if (workflow.concurrency) yield time.latency();
   yield anyOf(member.hasTurn, run.isStopping);
   const hasTurn = member.hasTurn();
+  yield* fetchSource(run);
   function* finish(id: string, job: JobSpec): Task {
     if (jobs.has(id)) return;
     const lastAttempt = run.attempts.get(id);
@@ -47,7 +49,7 @@ export function* runWorkflow(state: RunState): Task<JobResult> {
   }
   yield allOf(...Object.entries(workflow.jobs).map(([id, job]) => time.spawn(finish(id, job))));
   member.leave();
-  const results = [...jobs.values()];
+  const results = [...jobs.values(), ...(run.git.job ? [run.git.job] : [])];
   const phase = run.isStopping() || results.some(isUnfinished) ? "Failed" : "Succeeded";
   const isFinal = member.isReplaced || results.some((job) => job.isFinal);
   const failed = results.flatMap((job) => job.instances ?? job).filter((job) => conclusionOf(job) === "failure");
@@ -99,7 +101,8 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
   const { run, job } = whole;
   const { "fail-fast": failsFast = true, "max-parallel": limit = Infinity } = job.strategy ?? {};
   const combinations = tryEvaluate(() => expandMatrix(job, whole.contexts));
-  if (combinations === undefined) return { phase: "Failed", isTolerated: continuesOnError(whole) };
+  if (combinations === undefined || lacksSource(run, job))
+    return { phase: "Failed", isTolerated: continuesOnError(whole) };
   const results = combinations.map((matrix) => run.keptInstances.get(instanceKey(id, matrix)));
   const limits = [run.slots, { free: limit }];
   whole.countAttempt(0);
@@ -195,7 +198,7 @@ function* runInGroup(instance: Instance): Task<JobResult> {
 
 function* runAttempts(instance: Instance): Task<JobResult> {
   const { run, job, isCancelled } = instance;
-  if (!hasInputs(instance)) return isCancelled() ? interrupted : { phase: "Failed" };
+  if (!hasInputs(instance) || lacksSource(run, job)) return isCancelled() ? interrupted : { phase: "Failed" };
   for (let failures = 0; ; failures++) {
     const attempt = instance.countAttempt(failures);
     if (failures > 0) yield anyOf(isCancelled, run.time.after(backoffOf(job.retry, failures)));

@@ -1,9 +1,11 @@
 /** Decides what a Retry keeps, by "Details of a Retry" in docs/reference/workflow-rules.md. */
+
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Program } from "../generator/program.ts";
 import type { RetrySpec } from "../generator/retry.ts";
 import { hasStatusFunction, holds, tryEvaluate } from "./expressions.ts";
 import { anyStepRan, mixesAttempts, stepsToKeep } from "./failed-step.ts";
+import { isFetchUnfinished, lacksSource } from "./git.ts";
 import { downloadsOf } from "./script.ts";
 import {
   conclusionOf,
@@ -58,8 +60,9 @@ export function applyRetry(
   const usesChange = (...parts: unknown[]) =>
     changedInputs.some((name) => JSON.stringify(parts).includes(`inputs.${name}`));
   const changed = ids.filter((id) =>
-    usesChange({ ...specOf(id), strategy: undefined }, !specOf(id).uses && workflow.env),
+    usesChange({ ...specOf(id), strategy: undefined }, !specOf(id).uses && workflow.env, workflow.source?.git),
   );
+  if (!isFetchUnfinished(old) && !usesChange(workflow.source?.git)) Object.assign(next.git, old.git);
   const recomputed = ids.filter((id) => usesChange(specOf(id).strategy));
   const gated = ids.filter((id) => {
     if (neverRan(resultOf(id)) || !hasGate(program, specOf(id))) return false;
@@ -81,14 +84,15 @@ export function applyRetry(
     ),
   );
   const requested = [...selected, ...changed, ...recomputed];
-  if (requested.length === 0) return isCalled ? current : undefined;
+  const selectsFetch = old.git.job && isFetchUnfinished(old) && isSelected("source", old.git.job);
+  if (requested.length === 0 && !selectsFetch) return isCalled ? current : undefined;
 
   const isNewlyWanted = (id: string) => neverRan(resultOf(id)) && !resultOf(id).isInterrupted && isWanted(id);
   const hasFinishedUndoing = (id: string) => undoesOf(specOf(id)).length > 0 && resultOf(id).phase === "Succeeded";
   const cleansUp = (id: string) => resultOf(id).ranForStop || isCleanupJob(current, specOf(id));
   const cleanup = candidates.filter((id) => isNewlyWanted(id) || (cleansUp(id) && !hasFinishedUndoing(id)));
   /** The jobs that run again as a whole because of cleanup. Each round can find undone jobs that the last round's jobs need. */
-  const forCleanup = [...cleanup];
+  const forCleanup = [...cleanup, ...ids.filter((id) => lacksSource(old, specOf(id)))];
   for (const _round of ids) {
     const causes = [...requested, ...gated, ...forCleanup];
     forCleanup.push(...undoneAndNeeded(current, [...causes, ...dependentsOf(causes)], applied));

@@ -37,6 +37,7 @@ export function applySkip(
   const { workflow, inputs, scheduledTime, attempts } = old;
   const { nodeFieldSelector, outputParameters: outputs = {} } = skip;
   const [, id = "", index] = nodeFieldSelector.split(/[=.]/);
+  if (id === "source") return undefined;
   const job = required(workflow.jobs[id]);
   const { instances } = required(old.jobs.get(id));
   const selected = membersOf(old, id).filter(
@@ -63,6 +64,7 @@ export function applySkip(
     attempt: old.attempt + 1,
     attempts: new Map(attempts),
     hasChangedInputs,
+    git: old.git,
     history: [...old.history, old.jobs],
   };
   const skipped: JobResult = { phase: "Skipped", isTolerated: true, outputs };

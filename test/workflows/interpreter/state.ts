@@ -61,6 +61,9 @@ export interface JobResult extends Result {
 
 /** What one attempt of a run shares with the runs that it calls. */
 export interface Environment {
+  /** The commit of each ref that the top-level run has fetched, in any attempt. */
+  readonly commits: Map<string, string>;
+  readonly rootAttempt: number;
   readonly arePodsReplaced: Predicate;
   readonly program: Program;
   readonly time: Timeline;
@@ -99,6 +102,7 @@ export interface RunState extends Environment {
   readonly continuedCalls: Map<string, ContinuedCall>;
   /** The highest attempt number of each job and its instances. A Retry continues from there. */
   readonly attempts: Map<string, number>;
+  readonly git: GitState;
   readonly waitingGates: Set<Gate>;
   readonly slots: { free: number };
   readonly isSuspended: Predicate;
@@ -106,6 +110,12 @@ export interface RunState extends Environment {
   readonly isStopping: Predicate;
   readonly isTerminated: Predicate;
   readonly hasTimedOut: Predicate;
+}
+
+/** The result of the job `source`. */
+interface GitState {
+  job?: JobResult;
+  commit?: string;
 }
 
 /** A run or a job in a concurrency group. */
@@ -192,9 +202,15 @@ export function runContexts({
   attempt,
   jobs,
   scheduledTime,
-}: Pick<RunState, "scheduledTime" | "inputs" | "attempt" | "jobs">): Contexts {
+  git,
+}: Pick<RunState, "git" | "scheduledTime" | "inputs" | "attempt" | "jobs">): Contexts {
   const needs = resultsContext(jobs);
-  return { inputs, run: { attempt, "scheduled-date": scheduledTime.split("T")[0] }, needs, jobs: needs };
+  return {
+    inputs,
+    run: { attempt, commit: git.commit, "scheduled-date": scheduledTime.split("T")[0] },
+    needs,
+    jobs: needs,
+  };
 }
 
 /** Reports whether a result keeps the run from succeeding. */
@@ -221,6 +237,7 @@ export const newRunState = (workflow: WorkflowSpec, inputs: Contexts, scheduledT
   inputs,
   attempt: 1,
   hasChangedInputs: false,
+  git: {} as GitState,
   jobs: new Map<string, JobResult>(),
   /** The results of the earlier attempts. A kept result is the same object in each. */
   history: [] as ReadonlyMap<string, JobResult>[],

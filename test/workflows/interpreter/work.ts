@@ -89,11 +89,11 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
 }
 
 /** A job gets the source of its own Workflow, and never the source of a caller. */
-function initialFiles({ workflow, applied }: RunState, job: JobSpec): Strings {
-  const path = workflow.source?.path;
-  if (path === undefined || job.source === "none") return {};
+function initialFiles({ workflow, git, applied }: RunState, job: JobSpec): Strings {
+  const content = workflow.source?.path ?? git.commit;
+  if (content === undefined || job.source === "none") return {};
   applied.add("job: starts with the source");
-  return { [sourceFile]: path };
+  return { [sourceFile]: content };
 }
 
 const hasPackages = ({ workflow }: RunState, job: JobSpec): boolean =>

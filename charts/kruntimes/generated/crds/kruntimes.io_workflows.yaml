@@ -154,6 +154,41 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 4096
+                    git:
+                      description: A Git repository. Each run fetches one commit, in an additional job named `source`.
+                      type: object
+                      required:
+                        - repoURL
+                        - runs-on
+                      properties:
+                        repoURL:
+                          description: HTTPS or SSH URL of the repository.
+                          type: string
+                          minLength: 1
+                          maxLength: 2048
+                        commitSHA:
+                          description: Branch, tag or full commit ID. Defaults to the default branch. Can contain expressions that read `inputs`.
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                        credentialsSecretName:
+                          description: Name of a Secret with Git credentials. The Secret must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        directory:
+                          description: Directory in the repository whose contents the jobs get. Defaults to the whole repository.
+                          type: string
+                          pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                          minLength: 1
+                          maxLength: 4096
+                        runs-on:
+                          description: Name of the Runtime that fetches the repository. It must have the same artifact store as the Runtimes of the jobs.
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
                     artifact:
                       description: The stored folder, as an artifact of type `Directory`.
                       type: object

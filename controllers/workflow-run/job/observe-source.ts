@@ -1,0 +1,57 @@
+/** Reports what the Git source of a workflow means for the start of a job. */
+
+import { maxGitSources, sourceJobId } from "#api/git-source.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { notSucceeded } from "#machines/lib/text.ts";
+import { evaluateGit, fetchedFor } from "#workflows/git/fetched.ts";
+import { fetchOf } from "#workflows/plan.ts";
+import { receivesSource } from "#workflows/source.ts";
+import { memberOf } from "#workflows/values.ts";
+import { decidedSources, fetchResult, providesSource } from "../run/git-sources.ts";
+import type { JobContext } from "./context.ts";
+
+/** Jobs without files wait too, so that `run.commit` has one value, and called Workflows can share the source. */
+export function isSourcePending(context: JobContext): boolean {
+  const { plan, job, gitArtifact } = context;
+  if (plan.source?.fetch === undefined || gitArtifact !== undefined || fetchOf(job) !== undefined) return false;
+  return whyUnavailable(context) === undefined;
+}
+
+/** A job that needs the files fails as if it had a failed checkout step, so the author's conditions see a failure. */
+export function sourceError(context: JobContext) {
+  const { plan, job, gitArtifact } = context;
+  if (plan.source?.fetch === undefined || gitArtifact !== undefined) return undefined;
+  const message = receivesSource(plan, job)
+    ? `the source is not available: ${whyUnavailable(context)}`
+    : whyCannotFetch(context);
+  return message === undefined ? undefined : { reason: "SourceFailed" as const, message };
+}
+
+/** Returns why the source job has nothing to do. */
+export function whyAlreadyFetched(context: JobContext): string | undefined {
+  const fetched = fetchedFor(decidedSources(context), fetchOf(context.job), context.values);
+  return fetched && `the run has already fetched commit ${fetched.commit}`;
+}
+
+function whyCannotFetch({ job, values, runtimeOf }: JobContext): string | undefined {
+  const fetch = fetchOf(job);
+  if (fetch === undefined) return undefined;
+  const declared = evaluateGit(fetch, values);
+  if (!declared.ok) return declared.message;
+  const runtime = runtimeOf(fetch.git["runs-on"]);
+  if (runtime === undefined || runtime.spec.artifactStore !== undefined) return undefined;
+  return `Runtime ${runtime.metadata.name} cannot store the source; set spec.artifactStore in the Runtime`;
+}
+
+function whyUnavailable(context: JobContext): string | undefined {
+  const { plan, jobs, values } = context;
+  const job = memberOf(jobs, sourceJobId);
+  if (job === undefined || !hasEnded(job.phase)) return undefined;
+  if (!providesSource(job)) return notSucceeded(`job ${sourceJobId}`, job);
+  const decided = decidedSources(context);
+  if (fetchedFor(decided, plan.source?.fetch, values) !== undefined) return undefined;
+  if (fetchResult(job) === undefined) return `job ${sourceJobId} has no valid result; start a new run`;
+  return decided.length < maxGitSources
+    ? undefined
+    : `a run can use at most ${maxGitSources} different Git sources; split the workflow`;
+}

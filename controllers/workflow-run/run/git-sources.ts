@@ -1,0 +1,79 @@
+/**
+ * Gives a run and the Workflows that it calls one commit for each Git source. Only the top-level run decides: it lists
+ * the first result for each declaration, and never changes an entry. A called run offers its result in its own
+ * `status.gitSources`, and then takes the entry of the top-level run, so parallel fetches cannot disagree.
+ */
+import { gitSourceArtifact, maxGitSources, sourceJobId } from "#api/git-source.ts";
+import type { FetchedSource } from "#api/kinds/git-source.ts";
+import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { jsonEqual } from "#util/json.ts";
+import { evaluateGit, findFetched, type GitStatus } from "#workflows/git/fetched.ts";
+import { callOf, type WorkflowPlan } from "#workflows/plan.ts";
+import { memberOf } from "#workflows/values.ts";
+import { type RunContext, valuesOf } from "./context.ts";
+
+/** Returns the new `commit` and `gitSources` of a run, or undefined if they have not changed. */
+export function observeGitSources(
+  context: RunContext,
+  plan: WorkflowPlan,
+  status: WorkflowRunStatus,
+): GitStatus | undefined {
+  if (!usesGit(plan)) return undefined;
+  const { root, relatives } = context;
+  const job = memberOf(status.jobs, sourceJobId);
+  const declared = plan.source?.fetch && evaluateGit(plan.source.fetch, valuesOf(context));
+  const git = declared?.ok && providesSource(job) ? declared.git : undefined;
+  const offered = git ? resultOf(job, git) : [];
+  const decided = root
+    ? (root.status?.gitSources ?? [])
+    : withNewSources(status.gitSources, [
+        ...offered,
+        ...(relatives?.() ?? []).flatMap((run) => run.status?.gitSources ?? []),
+      ]);
+  const own = git && findFetched(decided, git);
+  const ofCalledRun = own ? [own] : offered;
+  const gitSources = root ? ofCalledRun : decided;
+  if (own?.commit === status.commit && jsonEqual(gitSources, status.gitSources ?? [])) return undefined;
+  return { ...(own && { commit: own.commit }), ...(gitSources.length > 0 && { gitSources }) };
+}
+
+/** Whether the source job has fetched the source, or has found that the top-level run already has it. */
+export const providesSource = (job: JobStatus | undefined): boolean =>
+  job?.phase === "Succeeded" || job?.reason === "LeftOut";
+
+/** Returns the sources that the top-level run has stored. */
+export const decidedSources = ({ run, root = run }: RunContext): readonly FetchedSource[] =>
+  root.status?.gitSources ?? [];
+
+/** Returns what the source job has fetched. Its files were on a volume that programs can write, so the result is checked. */
+export function fetchResult(job: JobStatus | undefined): Omit<FetchedSource, "git"> | undefined {
+  const commit = job?.outputs?.commit ?? "";
+  const artifact = job?.artifacts?.[gitSourceArtifact];
+  return artifact && /^[0-9a-f]{40,64}$/.test(commit) ? { commit, artifact } : undefined;
+}
+
+function resultOf(job: JobStatus | undefined, git: FetchedSource["git"]): FetchedSource[] {
+  const result = fetchResult(job);
+  return result ? [{ git, ...result }] : [];
+}
+
+function withNewSources(
+  known: readonly FetchedSource[] | undefined,
+  offered: readonly FetchedSource[],
+): FetchedSource[] {
+  const all = [...(known ?? [])];
+  for (const source of offered) if (all.length < maxGitSources && !findFetched(all, source.git)) all.push(source);
+  return all;
+}
+
+const knownPlans = new WeakMap<WorkflowPlan, boolean>();
+
+/** Whether a workflow has a Git source at any depth. Other runs must not pay for a search of their called runs. */
+function usesGit(plan: WorkflowPlan | undefined): boolean {
+  if (plan === undefined) return false;
+  const result =
+    knownPlans.get(plan) ??
+    (plan.source?.fetch !== undefined || plan.jobs.values().some((job) => usesGit(callOf(job)?.plan)));
+  knownPlans.set(plan, result);
+  return result;
+}

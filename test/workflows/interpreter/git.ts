@@ -1,0 +1,42 @@
+/** Follows docs/concepts/workflow-git.md. */
+import type { JobSpec } from "#api/kinds/job.ts";
+import { simulatedCommit } from "#test/simulation/git.ts";
+import { render } from "./expressions.ts";
+import { canStartWork, isUnfinished, type JobResult, type RunState, type StoredRun } from "./state.ts";
+import { anyOf, type Task } from "./timeline.ts";
+
+/** Runs the job `source`, unless the run keeps its result from an earlier attempt. */
+export function* fetchSource(run: RunState): Task {
+  const { workflow, inputs, git, commits, applied } = run;
+  if (workflow.source?.git === undefined || git.job !== undefined) return;
+  const ref = render(workflow.source.git.commitSHA, { inputs });
+  yield anyOf(canStartWork(run), () => commits.has(ref));
+  if (run.isStopping()) git.job = { phase: "Skipped", isInterrupted: true };
+  else git.job = commits.has(ref) ? { phase: "Skipped" } : yield* runFetchJob(run, ref);
+  applied.add(`source: ends as ${git.job.phase}`);
+  if (!isUnfinished(git.job)) git.commit = commits.get(ref) ?? "";
+}
+
+function* runFetchJob(run: RunState, ref: string): Task<JobResult> {
+  const { time, isStopping, commits } = run;
+  const commit = simulatedCommit(ref, run.rootAttempt);
+  for (const backoffMs of [0, 1000, 2000]) {
+    yield anyOf(isStopping, time.after(backoffMs));
+    yield canStartWork(run);
+    if (isStopping()) return { phase: "Cancelled" };
+    yield time.latency();
+    yield anyOf(isStopping, time.latency(run.arePodsReplaced() ? 20 : 4));
+    if (isStopping()) return { phase: "Cancelled", steps: { fetch: { phase: "Cancelled" } } };
+    if (commit === undefined) continue;
+    commits.set(ref, commit);
+    return { phase: "Succeeded", outputs: { commit }, steps: { fetch: { phase: "Succeeded" } } };
+  }
+  return { phase: "Failed", steps: { fetch: { phase: "Failed" } } };
+}
+
+export const isFetchUnfinished = ({ git }: Pick<StoredRun, "git">): boolean =>
+  git.job !== undefined && isUnfinished(git.job);
+
+/** Whether a job needs files that were not fetched. */
+export const lacksSource = (run: Pick<StoredRun, "git">, job: JobSpec): boolean =>
+  isFetchUnfinished(run) && job.source !== "none" && job.uses === undefined;

@@ -1,0 +1,40 @@
+/** Finds a Git source among the sources that a run has fetched. */
+
+import { type FetchedSource, GitSource } from "#api/kinds/git-source.ts";
+import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { boundOf } from "#api/schema.ts";
+import { repositoryErrors } from "#api/validation/run-source.ts";
+import { jsonEqual } from "#util/json.ts";
+import { evaluateTemplate } from "../expressions/evaluate.ts";
+import { formatErrors } from "../field-error.ts";
+import type { FetchWork, RunValues } from "../plan.ts";
+
+export type GitStatus = Pick<WorkflowRunStatus, "commit" | "gitSources">;
+
+type Declaration = { readonly ok: true; readonly git: GitSource } | { readonly ok: false; readonly message: string };
+
+const maxRefLength = boundOf(GitSource.properties.commitSHA);
+
+/** Evaluates `source.git`. An empty ref is an error, so that a missing input never selects the default branch. */
+export function evaluateGit({ git: written, ref }: FetchWork, { inputs }: RunValues): Declaration {
+  const result = evaluateTemplate(ref, { inputs });
+  if (!result.ok) return { ok: false, message: `source.git.commitSHA: ${result.message}` };
+  if (result.value.length > maxRefLength)
+    return { ok: false, message: `source.git.commitSHA: the value has more than ${maxRefLength} characters` };
+  const git = { ...written, commitSHA: result.value };
+  const errors = repositoryErrors(git, "source.git");
+  return errors.length > 0 ? { ok: false, message: formatErrors(errors) } : { ok: true, git };
+}
+
+export const findFetched = (sources: readonly FetchedSource[] | undefined, git: GitSource): FetchedSource | undefined =>
+  sources?.find((each) => jsonEqual(each.git, git));
+
+/** Returns the entry for a Workflow's source, with the inputs of one run. */
+export function fetchedFor(
+  sources: readonly FetchedSource[] | undefined,
+  fetch: FetchWork | undefined,
+  values: RunValues,
+): FetchedSource | undefined {
+  const declared = fetch && evaluateGit(fetch, values);
+  return declared?.ok ? findFetched(sources, declared.git) : undefined;
+}
