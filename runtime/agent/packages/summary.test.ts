@@ -54,6 +54,7 @@ test.each<[Tree, string | undefined]>([
   [requiring("a==1\nb>=1\nc==1.*\nd; os_name == 'posix'"), "b, c, d"],
   [{ ...requiring("A_b\n-c pins.txt"), "pins.txt": "a-b==1\nunused<2" }, undefined],
   [{ "pyproject.toml": `${project}dependencies = ["a"]` }, "a"],
+  [{ "pyproject.toml": `${project}dependencies = ["a", "b"]\n[tool.uv.sources]\nb = {path = "b"}` }, "a"],
   [{ "pyproject.toml": `${project}dependencies = ["a"]`, "uv.lock": "" }, undefined],
 ])("the unpinned requirements of %j are %s", async (tree, names) => {
   expect((await summaryOf(tree)).warning?.match(/set for (.*), so/)?.[1]).toBe(names);

@@ -38,10 +38,15 @@ function unpinnedPackages(project: Project): string[] {
   if (dependencyFiles.python.some((name) => name.includes("lock") && project.texts.has(name))) return [];
   const pyproject = pyprojectOf(project);
   const standard = listOf(at(pyproject, "project", "dependencies")).filter((one) => typeof one === "string");
-  const poetry = Object.entries(at(pyproject, "tool", "poetry", "dependencies") ?? {})
+  const table = at(pyproject, "tool", "poetry", "dependencies") ?? {};
+  const poetry = Object.entries(table)
     .filter(([name]) => name !== "python")
     .map(([name, version]) => (typeof version === "string" ? `${name}==${version}` : name));
-  return [...standard, ...poetry].filter((one) => !isPinned(one)).map(packageName);
+  const sources = { ...Object(at(pyproject, "tool", "uv", "sources")), ...table };
+  const local = Object.keys(sources).filter((name) => at(sources, name, "path") || at(sources, name, "workspace"));
+  const unpinned = new Set([...standard, ...poetry].filter((one) => !isPinned(one)).map(packageName));
+  for (const name of local) unpinned.delete(packageName(name));
+  return [...unpinned];
 }
 
 /** Returns the commands of a project that uv or Poetry would install as a package, or undefined for other projects. */
