@@ -9,7 +9,7 @@ import { printable } from "#sdk/text.ts";
 import { type BackfillItem, planBackfill } from "#workflows/backfill.ts";
 import type { Entry } from "#workflows/scheduled-run.ts";
 import type { ClusterContext } from "../cluster/context.ts";
-import { neededRuntimes, requireRuntimes } from "../cluster/needed-runtimes.ts";
+import { jobsWithSource, neededRuntimes, requireRuntimes } from "../cluster/needed-runtimes.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { type BackfillFlags, findRuns, readEntry, selectTimes } from "./prepare.ts";
@@ -40,7 +40,8 @@ export async function backfill(argument: string, flags: BackfillFlags, cluster: 
     env.out.write(`${open.length} to run, ${skipped.length} skipped (dry run)\n`);
     return exitCodes.succeeded;
   }
-  await requireRuntimes(await neededRuntimes(entry.workflow.spec.jobs, async () => undefined), new Set(), cluster);
+  const needs = await neededRuntimes(jobsWithSource(entry.workflow.spec), async () => undefined);
+  await requireRuntimes(needs, new Set(), cluster);
   const failed = await runAll(open, flags.maxActive ?? (mayOverlap(entry) ? 3 : 1), cluster);
   env.out.write(`${open.length - failed} succeeded, ${failed} failed, ${skipped.length} skipped\n`);
   return failed === 0 ? exitCodes.succeeded : exitCodes.failed;

@@ -1,3 +1,4 @@
+import { sourceJobId } from "#api/git-source.ts";
 import { runtimes } from "#api/resources.ts";
 import { requireRuntime } from "#sdk/runs/runs.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
@@ -40,6 +41,13 @@ export async function neededRuntimes(
     }
   }
   return needs;
+}
+
+/** Returns the jobs of a Workflow that may not have been validated, with the job that fetches its Git source. */
+export function jobsWithSource(spec: unknown): unknown {
+  const jobs = member(spec, "jobs");
+  const runtime = member(spec, "source", "git", "runs-on");
+  return runtime === undefined ? jobs : { [sourceJobId]: { "runs-on": runtime }, ...Object(jobs) };
 }
 
 /** A conditional job may be skipped, and so may the jobs that depend on it. */

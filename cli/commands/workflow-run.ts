@@ -3,7 +3,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { followWorkflowRun } from "../cluster/follow-workflow.ts";
-import { neededRuntimes, requireRuntimes } from "../cluster/needed-runtimes.ts";
+import { jobsWithSource, neededRuntimes, requireRuntimes } from "../cluster/needed-runtimes.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -92,7 +92,7 @@ async function start(
   const { client, namespace } = cluster;
   // Check first, because a WorkflowRun for a missing Workflow would only fail.
   const found = await client.of(workflows).get({ name: workflow, namespace });
-  const needs = await neededRuntimes(found.spec.jobs, (used) => jobsOf(used, cluster));
+  const needs = await neededRuntimes(jobsWithSource(found.spec), (used) => jobsOf(used, cluster));
   await requireRuntimes(needs, new Set(), cluster);
   const { typedInputs } = await import("../inputs/set-inputs.ts");
   const uploads = upload && (await (await import("../inputs/uploads.ts")).readUploads(upload, cluster.env));
@@ -124,7 +124,7 @@ async function jobsOf(workflow: string, { client, namespace }: ClusterContext): 
     .of(workflows)
     .get({ name: workflow, namespace })
     .catch(() => undefined);
-  return found?.spec.jobs;
+  return jobsWithSource(found?.spec);
 }
 
 async function startFiles(paths: readonly string[], flags: Flags, cluster: ClusterContext): Promise<string[]> {
@@ -208,7 +208,7 @@ async function requireRuntimesOf(
   const inFiles = ({ kind }: { kind: string }) => held.filter(({ resource }) => resource.kind === kind);
   const find = async (name: string): Promise<unknown> => {
     const own = inFiles(workflows).find((manifest) => manifest.object.metadata.name === name);
-    return own === undefined ? jobsOf(name, inNamespace) : member(own.object, "spec", "jobs");
+    return own === undefined ? jobsOf(name, inNamespace) : jobsWithSource(own.object.spec);
   };
   const name = member(object, "spec", "workflowRef", "name");
   const all = typeof name === "string" ? await find(name) : member(object, "spec", "jobs");

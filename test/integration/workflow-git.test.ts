@@ -149,3 +149,15 @@ test("krt local run fetches with a Secret from the files", async () => {
   const { out, err } = await krt("local", "run", file, "--follow");
   expect(out + err).toContain("on-a-laptop");
 });
+
+test.each([
+  [{ "runs-on": "missing" }, /job source.* cannot run/],
+  [{ credentialsSecretName: "other" }, /does not list Secret other/],
+  [{ directory: "app/tools" }, /has no directory "app.tools"/],
+])("a trial with the source %j explains the problem", async (settings, message) => {
+  const file = `${cluster.directory}/trial.yaml`;
+  const spec = { source: source(settings), jobs: { a: job("true") } };
+  await writeFile(file, JSON.stringify({ apiVersion, kind: "Workflow", ...named("trial"), spec }));
+  const { out, err } = await krt("workflow", "run", "-f", file, "--follow");
+  expect(out + err).toMatch(message);
+});
