@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runLayout } from "#files/layout.ts";
 import { prepareRun } from "#files/runs.ts";
@@ -121,9 +121,37 @@ test("downloads replace unchanged initial files and keep the other files, in eve
   }
 });
 
+test("a download into a directory of the source keeps the job's other changes, in every attempt", async () => {
+  const { files, work, put, stage, contents, edit } = await setup();
+  const directory = { ref: await put("directory", { "old.csv": "new" }), path: "data" };
+  await stage();
+  await edit("data/lib/load.pyc");
+  await files.remove(`${work}/data/lib/load.py`);
+  await stage(directory);
+  await edit("data/checkpoint");
+  await edit("data/old.csv");
+  await stage(directory);
+  expect(await contents()).toEqual({
+    "main.py": "main",
+    "out.txt": "stale",
+    "data/checkpoint": "edited",
+    "data/lib/load.pyc": "edited",
+    "data/old.csv": "new",
+  });
+});
+
+test("the downloads of a step read the source only once", async () => {
+  const { store, initial, put, stage } = await setup();
+  await stage();
+  const ref = await put("file", "fresh");
+  const open = vi.spyOn(store, "open");
+  await stage({ ref, path: "out.txt" }, { ref, path: "data/old.csv" });
+  expect(open.mock.calls.filter(([opened]) => opened === initial.ref)).toHaveLength(1);
+});
+
 test.each([
   { edited: "out.txt", path: "out.txt", data: "fresh" },
-  { edited: "data/old.csv", path: "data", data: { "old.csv": "new" } },
+  { edited: "data/old.csv", path: "data", data: { "added.csv": "new", "old.csv": "new" } },
   { edited: "main.py", path: "data", data: "a file instead of the directory" },
 ])("a download to $path fails after an edit of $edited, and changes nothing", async ({ edited, path, data }) => {
   const { put, stage, contents, edit } = await setup();

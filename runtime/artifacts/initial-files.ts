@@ -3,7 +3,7 @@
 import { initialPath } from "#api/initial-input.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunLayout } from "#files/layout.ts";
-import { type Files, isFilesError } from "#files/port.ts";
+import type { Files } from "#files/port.ts";
 import { type ReserveSpace, unlimitedSpace } from "#files/space.ts";
 import { download } from "#runtime/artifacts/download.ts";
 import type { TreeLimits } from "#runtime/artifacts/limits.ts";
@@ -69,29 +69,4 @@ export async function stageInitialFiles(
     }
   }
   await noteStaged(files, layout.staged, initialPath, ref.digest);
-}
-
-/** Moves the entries that `target` lacks from `original` into it, at every depth. Does nothing unless both are directories. */
-export async function addMissingEntries(
-  files: Files,
-  original: string,
-  target: string,
-  limits: TreeLimits,
-): Promise<void> {
-  if (!(await isDirectory(files, original)) || !(await isDirectory(files, target))) return;
-  for (const { name } of await files.list(original, limits.entries)) {
-    const from = `${original}/${name}`;
-    const to = `${target}/${name}`;
-    if ((await files.stat(to)) === undefined) await files.rename(from, to);
-    else await addMissingEntries(files, from, to, limits);
-  }
-}
-
-async function isDirectory(files: Files, path: string): Promise<boolean> {
-  try {
-    return (await files.stat(path))?.kind === "Directory";
-  } catch (error) {
-    if (isFilesError(error, "WrongKind")) return false; // a parent is a file
-    throw error;
-  }
 }

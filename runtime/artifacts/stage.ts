@@ -1,15 +1,11 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
 import type { RunLayout } from "#files/layout.ts";
-import { type FileInfo, type Files, FilesError } from "#files/port.ts";
+import { type FileInfo, type Files, FilesError, isFilesError } from "#files/port.ts";
 import { type ClaimSpace, unlimitedSpace } from "#files/space.ts";
 import { download } from "#runtime/artifacts/download.ts";
-import {
-  addMissingEntries,
-  stageInitialFiles,
-  type UnpackOptions,
-  unpackDirectory,
-} from "#runtime/artifacts/initial-files.ts";
+import { stageInitialFiles, type UnpackOptions, unpackDirectory } from "#runtime/artifacts/initial-files.ts";
+import { applyMerge, planMerge } from "#runtime/artifacts/merge.ts";
 import { fileDigest, sameContent, sameTree } from "#runtime/artifacts/same-content.ts";
 import { noteStaged, stagedBy } from "#runtime/artifacts/staged-record.ts";
 import { executableMode, stagedFileMode } from "#runtime/artifacts/unpack.ts";
@@ -57,6 +53,31 @@ export async function stageInputs(
   store: ArtifactStore | undefined,
   request: StageRequest,
 ): Promise<void> {
+  const [first] = request.inputs;
+  const scratch = `${request.layout.inputs}/initial`;
+  let isUsed = false;
+  async function originalOf(path: string): Promise<string | undefined> {
+    if (!first?.initial || store === undefined) return undefined;
+    if (!isUsed) {
+      isUsed = true;
+      await files.remove(scratch);
+      await unpackDirectory(files, store, first.ref, scratch, request);
+    }
+    return `${scratch}/${path}`;
+  }
+  try {
+    await stageEach(files, store, { ...request, originalOf });
+  } finally {
+    if (isUsed) await files.remove(scratch).catch(() => {}); // it is removed with the attempt's directory at the latest
+  }
+}
+
+interface StageContext extends StageRequest {
+  /** Returns the location of `path` in an unchanged copy of the Run's initial files, if it has any. */
+  originalOf(path: string): Promise<string | undefined>;
+}
+
+async function stageEach(files: Files, store: ArtifactStore | undefined, request: StageContext): Promise<void> {
   const taken = new Set<string>();
   for (const [index, input] of request.inputs.entries()) {
     const what = input.initial
@@ -87,7 +108,7 @@ export async function stageInputs(
 async function stageOne(
   files: Files,
   store: ArtifactStore,
-  request: StageRequest,
+  request: StageContext,
   { ref, path }: ArtifactInput,
   incoming: string,
 ): Promise<void> {
@@ -97,7 +118,16 @@ async function stageOne(
   const destination = `${layout.workingDirectory}/${path}`;
   const existing = await files.stat(destination);
   const isOwned = existing !== undefined && (await stagedBy(files, layout.staged, path, owner));
-  const original = existing && (await originalOf(files, store, request, path, `${incoming}/initial`));
+  const original = existing && (await request.originalOf(path));
+  const complete = `${incoming}/received`;
+  if (ref.type === "Directory" && existing?.kind === "Directory" && original && (await isDirectory(files, original))) {
+    await unpackDirectory(files, store, ref, complete, request);
+    const merge = { received: complete, destination, original, isOwned, limits, signal };
+    const paths = await Array.fromAsync(planMerge(files, merge));
+    await noteStaged(files, layout.staged, path, owner);
+    return applyMerge(files, merge, paths);
+  }
+
   // A project can contain a placeholder or an old result at the destination. Replacing it loses no work.
   const isUnchanged =
     existing?.kind === ref.type && original !== undefined && (await sameContent(files, original, destination, limits));
@@ -111,12 +141,10 @@ async function stageOne(
   }
 
   await files.makeDirectory(incoming);
-  const complete = `${incoming}/received`;
   if (ref.type === "File") {
     await reserve(ref.sizeBytes, (claim) => receive(files, store, ref, complete, { signal, claim }));
   } else {
     await unpackDirectory(files, store, ref, complete, request);
-    if (original !== undefined) await addMissingEntries(files, original, complete, limits);
     if (isProtected) {
       if (await sameTree(files, complete, destination, limits)) return;
       throw occupied(existing);
@@ -129,18 +157,13 @@ async function stageOne(
   await files.rename(complete, destination);
 }
 
-/** Unpacks the Run's initial files again, if it has any, and returns the location of `path` in that copy. */
-async function originalOf(
-  files: Files,
-  store: ArtifactStore,
-  request: StageRequest,
-  path: string,
-  scratch: string,
-): Promise<string | undefined> {
-  const [first] = request.inputs;
-  if (!first?.initial) return undefined;
-  await unpackDirectory(files, store, first.ref, scratch, request);
-  return `${scratch}/${path}`;
+async function isDirectory(files: Files, path: string): Promise<boolean> {
+  try {
+    return (await files.stat(path))?.kind === "Directory";
+  } catch (error) {
+    if (isFilesError(error, "WrongKind", "Unsafe")) return false; // a parent is a file or a link
+    throw error;
+  }
 }
 
 type StoredRef = Omit<ArtifactRef, "name" | "type">;
