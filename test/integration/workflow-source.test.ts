@@ -43,6 +43,7 @@ async function deploy(name: string, version: string, jobs: Record<string, JobSpe
   await writeFile(file, JSON.stringify(object));
   await writeFile(join(folder, "version"), version);
   await mkdir(join(folder, "bin"));
+  await writeFile(join(folder, "bin/helpers.py"), "");
   await writeFile(join(folder, "bin/check"), '#!/bin/sh\ntest "$(cat version)" = "$1"\n', { mode: 0o755 });
 
   const { client } = cluster;
@@ -93,11 +94,37 @@ test("every kind of job gets a private copy once, whatever its first step is", {
     none: { ...job(findsNothing), source: "none" },
     call: { uses: "plain" },
     batch: { "runs-on": "bash", batch: { items: "v1", run: './bin/check "$1"' } },
-    itemFiles: { "runs-on": "bash", batch: { items: "a", artifacts: true, run: 'cp "$KRUNTIME_WORKSPACE/version" .' } },
   });
   await start("kinds");
   expect(await failures("kinds")).toEqual({});
   expect(await krt("lint", file)).toMatchObject({ code: 0 });
+});
+
+test("the items of a batch job find the source, and their results contain only their files", { timeout }, async () => {
+  const batch = (run: string, artifacts = true): JobSpec => ({
+    "runs-on": "bash",
+    batch: { items: "a\nb", artifacts, run },
+  });
+  const imports = "#!/usr/bin/env python3\nimport bin.helpers";
+  const collect = {
+    run: 'test "$(ls -A out | xargs)" = "a b"',
+    artifacts: [{ from: "jobs.separate.artifacts.files", path: "out" }],
+  };
+  await deploy("items", "v1", {
+    separate: batch(
+      './bin/check v1; mkdir __pycache__; touch __pycache__/m.pyc; cp "$KRUNTIME_WORKSPACE/version" "$1"',
+    ),
+    collect: { ...job(collect), needs: "separate" },
+    python: batch(imports, false),
+    separatePython: batch(imports),
+    writesToSource: batch('touch "bin/$1"'),
+  });
+  await start("items");
+  expect(await failures("items")).toEqual({ writesToSource: expect.any(String) });
+  const { status } = await cluster.client.of(workflowRuns).get({ name: "items", namespace });
+  const name = status?.jobs?.writesToSource?.batchName ?? "";
+  const { out, err } = await krtHere(cluster.cluster.kubeconfig, ["batch", "results", name, "--failed"]);
+  expect(out + err).toMatch(/bin\/a.* in the source/);
 });
 
 test("a run keeps its sources through a deployment and through Retries, also from the archive", {

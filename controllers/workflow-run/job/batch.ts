@@ -20,6 +20,7 @@ import type { BatchWork } from "#workflows/plan.ts";
 import { runtimeName } from "#workflows/runtime-name.ts";
 import { compileScript } from "#workflows/script/compile-script.ts";
 import { languageOf, runtimeLanguage } from "#workflows/script/language.ts";
+import { withWorkingDirectoryInPath } from "#workflows/script/python-path.ts";
 import { checkSourceStore, sourceInputs } from "#workflows/source.ts";
 import { inputSources } from "../run/input-sources.ts";
 import type { BuiltChild, ChildKind, ChildResult, NotBuilt } from "./child-kind.ts";
@@ -91,6 +92,8 @@ function buildBatch(
   const shell = work.pipefail && language === "bash" ? language : undefined;
   const compiled = compileScript({ text: work.run, expressions: [] }, language, "batch.run", { shell });
   if (!compiled.ok) return { ok: false, message: formatErrors(compiled.errors) };
+  const script = compiled.script.source;
+  const canImportSource = language === "python" && artifactInputs.length > 0;
   const embedded = embeddedValues(environment.variables, () => [values, ...inputSources(context)]);
   const variables = [...environment.variables, ...embedded];
   const owner = context.run;
@@ -101,7 +104,7 @@ function buildBatch(
       ...work.settings,
       ...(sized.resources && { resources: sized.resources }),
       runtime: runtime.value,
-      source: { inline: compiled.script.source },
+      source: { inline: canImportSource ? withWorkingDirectoryInPath(script) : script },
       ...(artifactInputs.length > 0 && { artifactInputs }),
       ...(install && { install }),
       ...(items && { items }),

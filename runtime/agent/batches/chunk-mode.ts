@@ -1,6 +1,7 @@
 /** Connects the runner of a chunk to its attempt. The agent knows the chunk's items, but nothing about the rest of the Batch. */
 
 import { controllingBatch, firstSegmentOf } from "#api/batches.ts";
+import { initialInputOf } from "#api/initial-input.ts";
 import type { ChunkReport, ChunkSpec } from "#api/kinds/chunk.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { unpackIndexes } from "#api/packed-indexes.ts";
@@ -34,6 +35,7 @@ import { type ItemList, inlineItems, uploadedItems } from "./item-list.ts";
 import { commandProgram, handlerProgram, type ItemProgram } from "./item-program.ts";
 import { DiskBreachError, WorkerLostError, WorkerStartError } from "./item-worker.ts";
 import { listArtifact } from "./list-artifact.ts";
+import { SourceLinks } from "./source-links.ts";
 
 type ChunkModeContext = AttemptContext & { readonly workers: Promise<WorkerPort> };
 
@@ -103,18 +105,20 @@ async function runChunk(
     const list = await itemsOf(context, attempt.run, spec, signal);
     const { format, contents = [] } = spec.items ?? {};
     const root = `${attempt.layout.attemptDirectory}/items`;
-    const directories =
-      spec.keepFiles || format === "Files"
-        ? new ItemDirectories({
-            files: deps.files,
-            root,
-            batchUid,
-            limits: deps.artifactLimits.tree,
-            reveals: revealing(attempt.log.secrets),
-            reserve: context.pools.disk.reserver(signal),
-            withStore: needingStore,
-          })
-        : undefined;
+    const hasDirectories = spec.keepFiles || format === "Files";
+    const sourceLinks = hasDirectories ? await sourceLinksOf(context, attempt) : undefined;
+    const directories = hasDirectories
+      ? new ItemDirectories({
+          files: deps.files,
+          root,
+          sourceLinks,
+          batchUid,
+          limits: deps.artifactLimits.tree,
+          reveals: revealing(attempt.log.secrets),
+          reserve: context.pools.disk.reserver(signal),
+          withStore: needingStore,
+        })
+      : undefined;
     const maxBytes = Math.min(maxStagedBytes, (base.limits?.disk || Number.POSITIVE_INFINITY) / 4);
     const items = (format === "Files" && directories?.takeInputs(list, contents, maxBytes)) || list;
     const program = await programOf(context, attempt, spec, { base, script }, signal);
@@ -133,7 +137,7 @@ async function runChunk(
       store: deps.store && store,
       checkpoint,
       killLeftovers: () => killAttempt(deps, attempt.id, "cancelled", signal),
-    }).run(items);
+    }).run(sourceLinks?.fitting(items) ?? items);
     return { type: "EXIT", exitCode: 0 };
   } catch (error) {
     signal.throwIfAborted();
@@ -147,6 +151,10 @@ async function runChunk(
   } finally {
     await attempt.log.end(attempt.run, attempt.layout);
   }
+}
+
+async function sourceLinksOf({ deps }: AttemptContext, { run, layout }: Attempt): Promise<SourceLinks | undefined> {
+  return initialInputOf(run.spec) && SourceLinks.read(deps.files, layout.workingDirectory, deps.artifactLimits.tree);
 }
 
 /** Reading a worker less often saves CPU time. A handler prints results faster, and must not fill its pipe in one interval. */

@@ -13,15 +13,18 @@ import { executableMode, stagedFileMode } from "#runtime/artifacts/unpack.ts";
 import { type TreeEntry, walkTree } from "#runtime/artifacts/walk.ts";
 import { type InputFile, parseInputFile, readInputs } from "#stores/batch-inputs.ts";
 import { filesTarget } from "#stores/batch-results.ts";
+import { blameArtifact } from "#stores/errors.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import { ItemList } from "./item-list.ts";
 import { failure, type ItemEnd } from "./item-result.ts";
 import { PathBudget } from "./path-budget.ts";
+import type { SourceLinks } from "./source-links.ts";
 
 export interface DirectoriesContext {
   readonly files: Files;
   /** The parent of the directories, which are named after the indexes. */
   readonly root: string;
+  readonly sourceLinks: SourceLinks | undefined;
   readonly batchUid: string;
   readonly limits: TreeLimits;
   readonly reserve: ReserveSpace;
@@ -71,8 +74,8 @@ export class ItemDirectories {
   }
 
   /** Creates the directories. Whatever an earlier attempt of an item has left is removed. */
-  prepare(items: ItemList): Promise<void> {
-    const { files, root, withStore, reserve } = this.#context;
+  async prepare(items: ItemList): Promise<void> {
+    const { files, root, withStore, reserve, sourceLinks } = this.#context;
     let bytes = 0;
     for (const { index } of items) bytes += this.#inputs.get(index)?.sizeBytes ?? 0;
     const download = async (store: ArtifactStore) => {
@@ -102,7 +105,9 @@ export class ItemDirectories {
       const stagedAt = (last && (await files.stat(last))?.changedAt) || 0;
       for (const { index } of items) this.#stagedAt.set(index, stagedAt);
     };
-    return withStore((store) => reserve(bytes, () => download(store)));
+    await withStore((store) => reserve(bytes, () => download(store)));
+    if (sourceLinks === undefined) return;
+    for (const { index } of items) await sourceLinks.addTo(`${root}/${index}`);
   }
 
   async #write(path: string, input: InputFile, reader: BlockReader): Promise<void> {
@@ -137,14 +142,20 @@ export class ItemDirectories {
   }
 
   async *#contentsOf(indexes: readonly number[], segment: number, ends: ItemEnd[]): AsyncGenerator<Uint8Array> {
-    const { files, root, limits, reveals } = this.#context;
+    const { files, root, limits, reveals, sourceLinks } = this.#context;
     const [itemLimits, what] = [{ ...limits, entries: maxItemEntries }, "the item's directory"];
     let [position, listBytes] = [0, 0];
+    let sourceCheck: Promise<void> | undefined;
     for (const index of indexes) {
       if (position >= limits.bytes || listBytes >= fullListBytes) return;
       const kept: ItemFile[] = [];
       const budget = new PathBudget(maxItemPathBytes);
       try {
+        if (sourceLinks !== undefined) {
+          sourceCheck ??= sourceLinks.checkUnchanged();
+          await sourceCheck;
+          await blameArtifact(what, () => sourceLinks.removeFrom(`${root}/${index}`));
+        }
         for await (const entry of walkTree(files, `${root}/${index}`, itemLimits, what)) {
           const { path, type, info } = entry;
           if (type === "Directory" || this.#isUnchangedInput(index, entry)) continue;
