@@ -91,7 +91,7 @@ const usingTheCluster = [
   ...["workflow usage a", "workflow exec a true", "workflow list-archived", "workflow delete-archived a"],
   ...["function deploy greet.py", "function call a"],
   ...["function scale a --replicas 2", "function history a", "function rollback a"],
-  ...["artifact list a", "artifact download a b", "explain run a", "doctor", "version"],
+  ...["artifact list a", "artifact download a b", "artifact delete a", "explain run a", "doctor", "version"],
 ];
 
 /** `PIPE` stands for a FIFO. */

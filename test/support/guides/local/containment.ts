@@ -14,6 +14,13 @@ export const containment: readonly BlockTest[] = [
     output: "Reason: DiskLimitExceeded",
   },
   {
+    page: "docs/reference/runtime-pods.md",
+    contains: "terminationGracePeriod",
+    replace: { bash: "graceful" },
+    script: (block) => apply({ ...bashRuntime, metadata: { name: "graceful" } }) + block,
+    output: "...graceful patched",
+  },
+  {
     page: "docs/operations/confinement.md",
     contains: "kubectl patch",
     replace: { bash: "confined" },
