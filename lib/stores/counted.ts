@@ -22,7 +22,7 @@ export function countedStore(store: Store, errors: StoreErrors): Store {
     put: (...args) => counted("put", store.put(...args)),
     open: (ref) => counted("open", store.open(ref)),
     stat: (ref) => counted("open", store.stat(ref)),
-    list: () => store.list(),
+    list: (onlyRunUid) => store.list(onlyRunUid),
     delete: (runUid) => counted("delete", store.delete(runUid)),
     deleteArtifacts: (runUid, names) => counted("delete", store.deleteArtifacts(runUid, names)),
     abandonUploads: async (before) => store.abandonUploads?.(before),

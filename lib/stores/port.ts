@@ -15,8 +15,13 @@ export interface ArtifactStore {
   open(ref: ArtifactLocator): Promise<OpenedArtifact>;
   /** Returns the size of the artifact, or `undefined` if it does not exist. */
   stat(ref: ArtifactLocator): Promise<{ readonly sizeBytes: number } | undefined>;
-  /** Lists the Runs of this cluster and namespace that have stored anything, and unowned Runs that have only an empty directory. */
-  list(): AsyncIterable<StoredRun>;
+  /**
+   * Lists the Runs of this cluster and namespace that have stored anything, and unowned Runs that have only an empty
+   * directory.
+   *
+   * @param onlyRunUid limits the list to one Run
+   */
+  list(onlyRunUid?: string): AsyncIterable<StoredRun>;
   /** Removes all data of one Run of this cluster and namespace. Missing data is not an error. */
   delete(runUid: string): Promise<void>;
   /** Removes some artifacts of a finished Run of this cluster and namespace, and leaves its logs. Missing data is not an error. */

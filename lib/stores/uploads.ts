@@ -91,7 +91,8 @@ async function reuse(store: ArtifactStore, upload: Upload): Promise<boolean> {
     throw error;
   }
   await store.put({ ...target, name: "reused" }, only(Buffer.from("\n")), { maxBytes: 1 });
-  return true;
+  // A sweep may have deleted the entry while its content was being read.
+  return (await store.stat(store.locate(target))) !== undefined;
 }
 
 /** @returns the offset of the first missing part, or the size of the content if it is now stored */

@@ -52,7 +52,7 @@ export function withStallTimeout(store: ArtifactStore, stall: StallOptions): Art
         ),
       ),
     stat: (ref) => untilStalled(stall, () => store.stat(ref)),
-    list: () => store.list(),
+    list: (onlyRunUid) => store.list(onlyRunUid),
     delete: (runUid) => untilStalled(stall, () => store.delete(runUid)),
     deleteArtifacts: (runUid, names) => untilStalled(stall, () => store.deleteArtifacts(runUid, names)),
   };

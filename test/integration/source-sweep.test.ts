@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -25,12 +25,12 @@ const jobs = { a: { "runs-on": "bash", steps: [{ run: "true" }] } };
 async function createFixture() {
   const { api, client, clock, store } = new AgentWorld();
   const local = {
-    content: Buffer.from("code"),
     description: { name: "source", type: "Directory" },
     leftOut: [],
   } as const;
   const send = asWorkflowSource((request) => receiveUpload(store, request));
-  const upload = (): Promise<ArtifactRef> => uploadArtifact(local, send);
+  const upload = (code = "code"): Promise<ArtifactRef> =>
+    uploadArtifact({ ...local, content: Buffer.from(code) }, send);
   const artifact = await upload();
   const spec = { source: { artifact }, jobs };
   clock.advance(2 * hour);
@@ -46,6 +46,8 @@ async function createFixture() {
 
   return {
     client,
+    clock,
+    store,
     artifact,
     spec,
     upload,
@@ -95,6 +97,15 @@ test("no source is deleted until a new run has its snapshot", async () => {
   expect(await sweep()).toBe(1);
 });
 
+test("a run that cannot start keeps unused sources for only a day", async () => {
+  const { clock, start, sweep } = await createFixture();
+  await start();
+  clock.advance(23 * hour);
+  expect(await sweep()).toBe(0);
+  clock.advance(2 * hour);
+  expect(await sweep()).toBe(1);
+});
+
 test("runs that will never have a snapshot do not keep sources", async () => {
   const { client, sweep } = await createFixture();
   await client.of(workflowRuns).create({ metadata, spec: { jobs } });
@@ -126,7 +137,33 @@ test("a trial that never started keeps its source, and a malformed spec does not
 
 test("a source that is uploaded again during a sweep is kept", async () => {
   const { upload, sweep } = await createFixture();
-  expect(await sweep(upload)).toBe(0);
+  expect(await sweep(() => upload())).toBe(0);
+});
+
+test("a source that is uploaded again while the sweep deletes another source is kept", async () => {
+  const { artifact, clock, store, upload, sweep } = await createFixture();
+  await upload("other");
+  clock.advance(2 * hour);
+  const list = store.list.bind(store);
+  // S3 returns a page of entries at once.
+  vi.spyOn(store, "list").mockImplementation(async function* (...args) {
+    yield* await Array.fromAsync(list(...args));
+  });
+  vi.spyOn(store, "delete").mockImplementationOnce(async (entry) => {
+    await store.delete(entry);
+    await upload(entry === runUidOf(artifact) ? "other" : "code");
+  });
+  expect(await sweep()).toBe(1);
+});
+
+test("a source that the sweep deletes while an upload verifies it is sent again", async () => {
+  const { artifact, store, sweep } = await createFixture();
+  vi.spyOn(store, "put").mockImplementationOnce(async (...args) => {
+    expect(await sweep()).toBe(1);
+    return store.put(...args);
+  });
+  const { digest = "", sizeBytes = 0 } = artifact;
+  expect(await receiveUpload(store, { digest, sizeBytes, purpose: "WorkflowSource" })).toEqual({ nextOffset: 0 });
 });
 
 test.each(["/workflows", "/controllerrevisions"])("nothing is deleted if %s cannot be read", async (failing) => {

@@ -99,7 +99,7 @@ test.each(Object.entries(skews))(
       };
       const counting: ArtifactStore = {
         driver: store.driver,
-        list: () => store.list(),
+        list: (onlyRunUid) => store.list(onlyRunUid),
         // Each sweep calls this once.
         async abandonUploads() {
           sweeps++;

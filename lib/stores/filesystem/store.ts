@@ -193,8 +193,8 @@ class FilesystemStore implements Store {
     }
   }
 
-  async *list(): AsyncGenerator<StoredRun> {
-    for await (const runUid of this.#runUids()) {
+  async *list(onlyRunUid?: string): AsyncGenerator<StoredRun> {
+    for await (const runUid of onlyRunUid === undefined ? this.#runUids() : [onlyRunUid]) {
       const path = this.#path(runPath(runUid));
       const entry = await blameStore(() => this.#files.stat(path));
       if (entry?.kind !== "Directory") continue;

@@ -109,14 +109,14 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
   }
 
   /** Yields the Runs of all owners, each as soon as the listing has passed its keys. */
-  async function* allRuns() {
+  async function* allRuns(directory: string) {
     // Only the directory buckets of S3 Express list their keys out of order.
     const isOrdered = !bucket.name.endsWith("--x-s3");
     const found = new Map<
       string,
       { modifiedAt: number; sizeBytes: number; hasArtifacts?: boolean; marker?: BucketObject }
     >();
-    for await (const object of bucket.list("runs")) {
+    for await (const object of bucket.list(directory)) {
       const runUid = runOf(object.path);
       if (runUid === undefined) continue;
       if (isOrdered && !found.has(runUid)) {
@@ -134,11 +134,12 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
   }
 
   /** Yields this owner's Runs, with the size of their logs. */
-  async function* runs() {
+  async function* runs(onlyRunUid?: string) {
     // All markers of one owner are identical and usually share an ETag, so one read covers them all. A deletion reads its own
     // marker.
     const known = new Map<string, boolean | undefined>();
-    for await (const [runUid, { marker, ...run }] of allRuns()) {
+    const directory = onlyRunUid === undefined ? "runs" : runPath(onlyRunUid);
+    for await (const [runUid, { marker, ...run }] of allRuns(directory)) {
       if (marker === undefined) continue;
       const content = marker.etag || runUid;
       if (known.size > maxKnownMarkers) known.clear();

@@ -273,6 +273,15 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       await expect(caches.open(name)).rejects.toThrow(ArtifactMissingError);
     });
 
+    test("lists a single Run, if it exists and belongs to the owner", async () => {
+      const subject = await make();
+      const store = subject.open(owner);
+      for (const runUid of ["run-1", "run-10"]) await store.put({ runUid, name: "a" }, stream("x"), { maxBytes });
+      expect(await Array.fromAsync(store.list("run-1"))).toMatchObject([{ runUid: "run-1" }]);
+      expect(await Array.fromAsync(store.list("run-2"))).toEqual([]);
+      expect(await Array.fromAsync(subject.open({ ...owner, namespace: "other" }).list("run-1"))).toEqual([]);
+    });
+
     test("lists Runs that have data, with a time, and delete removes them idempotently", async () => {
       const store = await opened();
       const locator = locatorOf(store, await store.put(target, stream("x"), { maxBytes }));

@@ -17,6 +17,7 @@ import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
 import { isSourceEntry, runUidOf } from "#stores/location.ts";
 import type { ArtifactStore, CacheStore } from "#stores/port.ts";
 import { isUploadEntry, uploadTargets } from "#stores/uploads.ts";
+import { parseTime } from "#util/time.ts";
 
 export interface SweepDeps {
   readonly client: Client;
@@ -33,6 +34,9 @@ const pageSize = 500;
 
 /** The number of entries that one scan of the cluster decides. It bounds the memory of a sweep. */
 export const entriesPerScan = 100_000;
+
+/** A run that has no snapshot after a day is stuck, and must not keep every later source of its namespace. */
+const maxStartingMs = 86_400_000;
 
 const { runs, workflowruns, persistentworkspaces, ...otherKinds } = kindRecords;
 
@@ -96,9 +100,10 @@ async function* notReused(
   minAgeMs: number,
 ): AsyncGenerator<string> {
   const reusable = new Set(entries.values().filter((entry) => isUploadEntry(entry) || isSourceEntry(entry)));
-  if (reusable.size > 0) {
-    for await (const { runUid, modifiedAt } of store.list()) {
-      if (reusable.has(runUid) && clock.now() - modifiedAt >= minAgeMs) yield runUid;
+  // One list of all entries would become outdated while its first entries are deleted.
+  for (const entry of reusable) {
+    for await (const { runUid, modifiedAt } of store.list(entry)) {
+      if (runUid === entry && clock.now() - modifiedAt >= minAgeMs) yield runUid;
     }
   }
   yield* entries.difference(reusable);
@@ -109,7 +114,7 @@ async function* notReused(
  * it only when it starts, and loses it in a rollback to 0.3.0.
  */
 async function keepSourcesOfSnapshots(
-  { client, logger, namespace }: SweepDeps,
+  { client, clock, logger, namespace }: SweepDeps,
   unclaimed: Set<string>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -125,7 +130,7 @@ async function keepSourcesOfSnapshots(
     if (!snapshotsWorkflows(run)) continue;
     const name = snapshotName(metadata.name, metadata.uid);
     const snapshot = await orNothing(client.of(controllerRevisions).get({ name, namespace }, signal));
-    if (snapshot === undefined && (status?.phase ?? "Pending") === "Pending") {
+    if (snapshot === undefined && isStarting(run, clock.now())) {
       // The controller may have read any earlier version of a Workflow, and be about to store it.
       logger.info("keeping all sources until the next sweep, because a run is starting", {
         workflowRun: metadata.name,
@@ -135,6 +140,11 @@ async function keepSourcesOfSnapshots(
     }
     keep(snapshotSources(snapshot?.data));
   }
+}
+
+function isStarting({ metadata, status }: WorkflowRun, now: number): boolean {
+  const ageMs = now - (parseTime(metadata.creationTimestamp) ?? now);
+  return (status?.phase ?? "Pending") === "Pending" && ageMs < maxStartingMs;
 }
 
 /** A called run shares the snapshot of its top-level run, and a run from a backup never starts. */
