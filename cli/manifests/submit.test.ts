@@ -8,7 +8,9 @@ import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { manifestsOf } from "../testing/manifests.ts";
+import { orderedPlan } from "./plan.ts";
 import { submit } from "./submit.ts";
 
 function setup() {
@@ -107,4 +109,35 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
   await client.of(persistentVolumeClaims).patch(ref, { spec: { volumeName: "pv-1" } });
   await put(claim);
   expect(await client.of(persistentVolumeClaims).get(ref)).toMatchObject({ spec: { volumeName: "pv-1" } });
+});
+
+/** Runs a file in a cluster whose admission policy allows only these fields in the spec of a WorkflowRun. */
+function runUnderPolicy(allowed: readonly string[], trial = false) {
+  const { transport } = setup().client;
+  async function request<T>(sent: ApiRequest): Promise<T> {
+    const fields = sent.path.endsWith("/workflowruns") ? Object.keys(Object(sent.body).spec) : [];
+    if (fields.every((field) => allowed.includes(field))) return transport.request(sent);
+    const message = "ValidatingAdmissionPolicy 'fields' with binding 'fields' denied request: failed expression";
+    throw new StatusError(failure(422, "Invalid", message));
+  }
+  const client = createClient({ ...transport, request });
+  const submitted = submit(orderedPlan(manifestsOf(workflow(""))), {
+    client,
+    trial,
+    sources: { upload: async (manifest) => manifest },
+    deployCommand: "",
+    note: () => {},
+  });
+  return { client, submitted };
+}
+
+test("a policy that rejects trials does not prevent a regular run of a file", async () => {
+  expect(await runUnderPolicy(["workflowRef"]).submitted).toHaveLength(1);
+  await expect(runUnderPolicy(["workflowRef"], true).submitted).rejects.toThrow("denied request");
+});
+
+test("nothing is stored if a policy rejects the regular run", async () => {
+  const { client, submitted } = runUnderPolicy([]);
+  await expect(submitted).rejects.toThrow("denied request");
+  expect((await client.of(workflows).list({})).items).toEqual([]);
 });

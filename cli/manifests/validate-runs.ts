@@ -1,13 +1,16 @@
 /** Validates the runs of a plan before their definitions are stored, with a dry run of each run as a trial. */
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { type TrialDefinition, trialDefinitions } from "#api/trials.ts";
 import { maxSpecBytes } from "#api/validation/size.ts";
-import type { StatusError } from "#kube/transport.ts";
+import type { Client } from "#kube/resource.ts";
+import { StatusError } from "#kube/transport.ts";
 import { beforeUpload, dryRunClient } from "#sdk/definitions/store.ts";
 import { asTrial, usedTemplates } from "#sdk/definitions/trial.ts";
 import { jsonBytes } from "#util/json.ts";
 import { CliError } from "../errors.ts";
 import type { SubmitDeps } from "./definitions.ts";
+import { requireUpdatable, runtimesThatResolve } from "./edited-runtimes.ts";
 import type { Manifest } from "./manifest.ts";
 import type { Execution, Plan } from "./plan.ts";
 import { ManifestError, type Problem } from "./problem.ts";
@@ -26,31 +29,45 @@ export async function validateRuns(plan: Plan, isTrial: boolean, deps: SubmitDep
     const { metadata, spec } = execution.object;
     const scope = { client: deps.client, namespace: metadata.namespace ?? "default" };
     const run = { ...execution, templates: await usedTemplates(spec, plan.definitions, scope) };
-    await validate(run, isTrial, deps);
+    await validate(run, plan, isTrial, deps.client);
     runs.push(run);
   }
   return runs;
 }
 
-async function validate(run: ValidatedRun, isTrial: boolean, { client }: SubmitDeps): Promise<void> {
+async function validate(run: ValidatedRun, plan: Plan, isTrial: boolean, client: Client): Promise<void> {
   const { object, uploads, templates } = run;
-  const previews = templates.map(beforeUpload);
-  const carrying = isTrial || templates.length > 0 ? asTrial(object.spec, previews) : object.spec;
-  const spec = { ...carrying, ...(uploads && { inputs: { ...carrying.inputs, ...uploads.preview() } }) };
+  const regular = { ...object.spec, ...(uploads && { inputs: { ...object.spec?.inputs, ...uploads.preview() } }) };
+  const spec = isTrial || templates.length > 0 ? asTrial(regular, templates.map(beforeUpload)) : regular;
   // Stored definitions can be larger than a run.
   if (!isTrial && jsonBytes(spec) > maxSpecBytes) return;
+  const error = await dryRun({ ...object, spec }, client);
+  if (error === undefined) return;
+  // A policy can forbid trials and allow the regular run. Policies are checked before the Workflow is looked up.
+  if (!isTrial && isPolicyDenial(error) && !isPolicyDenial(await dryRun({ ...object, spec: regular }, client))) return;
+  if (!isRejection(error)) throw error;
+  if (error.message.includes('unknown field "spec.trial"')) {
+    if (!isTrial) return;
+    throw new CliError("this cluster does not support trials", { advice: "Upgrade kruntimes in the cluster." });
+  }
+  const edited = runtimesThatResolve(error, plan.definitions, object.metadata.namespace);
+  if (edited.length === 0) throw new ManifestError(problemsOf(run, trialDefinitions(spec), error));
+  for (const runtime of edited) await requireUpdatable(runtime, isTrial, client);
+}
+
+/** Returns the error with which the cluster would reject a run. */
+async function dryRun(run: WorkflowRun, client: Client): Promise<StatusError | undefined> {
   try {
-    await dryRunClient(client)
-      .of(workflowRuns)
-      .create({ ...object, spec });
+    await dryRunClient(client).of(workflowRuns).create(run);
+    return undefined;
   } catch (error) {
-    if (!isRejection(error)) throw error;
-    if (!error.message.includes('unknown field "spec.trial"'))
-      throw new ManifestError(problemsOf(run, trialDefinitions(spec), error));
-    if (isTrial)
-      throw new CliError("this cluster does not support trials", { advice: "Upgrade kruntimes in the cluster." });
+    if (error instanceof StatusError) return error;
+    throw error;
   }
 }
+
+const isPolicyDenial = (error: StatusError | undefined): boolean =>
+  /ValidatingAdmissionPolicy '.*' denied request/.test(error?.message ?? "");
 
 /** Reports the errors in a carried definition at their positions in its file. */
 function problemsOf(run: ValidatedRun, carried: readonly TrialDefinition[], error: StatusError): Problem[] {

@@ -1,12 +1,16 @@
 /** Tests what `krt workflow run -f` and `krt workflow deploy` store, and how trials combine with other features. */
 import { mkdir, mkdtemp, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { Agent, request } from "undici";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
+import { gatewayAddress } from "#api/gateway-api.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { annotations, apiVersion } from "#api/labels.ts";
 import { actions, runtimes, workflowRuns, workflows } from "#api/resources.ts";
-import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
+import { configMaps, persistentVolumeClaims, secrets } from "#kube/builtin.ts";
+import { signatureHeader } from "#test/support/signature.ts";
+import { timestamp } from "#util/time.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
@@ -128,6 +132,57 @@ test("a file with a source and an artifact input runs as a trial, and can be dep
   await expect(cluster.get(workflows, "sourced")).rejects.toMatchObject(missing);
   await succeeds(`deploy -f ${file}`);
   expect((await succeeds(`run sourced --upload data=${file} --follow`)).out).toMatch(output);
+});
+
+async function deployWithSource(name: string, on: object): Promise<void> {
+  const file = await fileOf(workflow(name, { source: { path: "." }, on, ...running("test -s workflow.yaml") }));
+  await succeeds(`deploy ${file}`);
+}
+
+async function lastResult(name: string): Promise<string | undefined> {
+  const stored = await cluster.until(workflows, name, ({ status }) => status?.lastRun !== undefined);
+  return stored.status?.lastRun?.result;
+}
+
+test("a scheduled run gets the deployed source", async () => {
+  await deployWithSource("scheduled", { schedule: [{ cron: "* * * * *" }] });
+  const stored = await cluster.until(workflows, "scheduled", ({ status }) => status?.schedules !== undefined);
+  onTestFinished(async () => void (await cluster.client.of(workflows).delete(stored.metadata)));
+  // Backdating the schedule starts a run for a missed time, so the test does not wait for the next minute.
+  const schedules = stored.status?.schedules?.map((entry) => ({ ...entry, since: timestamp(Date.now() - 120_000) }));
+  await cluster.client.of(workflows).patch(stored.metadata, { status: { schedules } }, { subresource: "status" });
+  expect(await lastResult("scheduled")).toBe("Succeeded");
+});
+
+test("a run that a webhook starts gets the deployed source", async () => {
+  const secret = "a-secret-of-enough-length";
+  await cluster.create(secrets, { metadata: { name: "webhook-secrets", namespace }, data: { hooked: btoa(secret) } });
+  await deployWithSource("hooked", { webhook: {} });
+  const { data: address = {} } = await cluster.client.of(configMaps).get(gatewayAddress);
+  const dispatcher = new Agent({ connect: { ca: address["ca.crt"] ?? "" } });
+  onTestFinished(() => dispatcher.destroy());
+  const url = `${address["receiver.url"]}/v1/namespaces/${namespace}/workflows/hooked/webhook`;
+  const response = await request(url, {
+    method: "POST",
+    body: "{}",
+    headers: signatureHeader(secret, "{}"),
+    dispatcher,
+  });
+  expect(await response.body.json()).toMatchObject({ result: "Started" });
+  expect(await lastResult("hooked")).toBe("Succeeded");
+});
+
+test("a file can add a ConfigMap to its Runtime and read it, except in a trial", async () => {
+  const runtime = bashRuntime({ replicas: 0 }, "edited");
+  await cluster.create(runtimes, runtime);
+  const env = { VALUE: { valueFrom: { configMapKeyRef: { name: "listed", key: "value" } } } };
+  const reader = workflow("reader", { jobs: { main: { "runs-on": "edited", env, steps: [{ run: "true" }] } } });
+  const listing = (name: string) =>
+    fileOf(manifest("Runtime", "edited", { ...runtime.spec, configMaps: [name] }), reader);
+  expect((await krt(`run -f ${await listing("other")}`)).err).toContain("does not list ConfigMap listed");
+  expect((await krt(`run -f ${await listing("listed")} --trial`)).err).toContain("a trial does not update");
+  await expect(cluster.get(workflows, "reader")).rejects.toMatchObject(missing);
+  expect((await succeeds(`run -f ${await listing("listed")}`)).err).toContain("Runtime edited configured");
 });
 
 /** Waits until krt shows the output that the gate declares, and resumes the run that krt names. */
