@@ -67,6 +67,19 @@ test("Replace and the history limits leave a backfill's runs alone, and a schedu
   expect((await backfill(plane, "--from 2030-03-28")).summary).toBe("0 succeeded, 0 failed, 4 skipped");
 });
 
+test("a successful trial does not count as the run of its scheduled time", async () => {
+  const plane = await scheduled();
+  await backfill(plane, "--from 2030-03-30");
+  for (const { metadata, spec } of await plane.runs()) {
+    await plane.client.of(workflowRuns).delete(metadata);
+    const copy = { ...named("draft"), labels: metadata.labels ?? {} };
+    await plane.create(workflowRuns, { metadata: copy, spec: { ...spec, trial: {} } });
+  }
+  await plane.wait(10);
+  expect(await plane.runs()).toMatchObject([{ spec: { trial: {} }, status: { phase: "Succeeded" } }]);
+  expect((await backfill(plane, "--from 2030-03-30 --dry-run")).summary).toBe("1 to run, 0 skipped (dry run)");
+});
+
 test("an interrupted backfill continues with its active runs", async () => {
   const plane = await scheduled({}, { concurrency: "one", ttlSecondsAfterFinished: 0 });
   const interrupt = new AbortController();

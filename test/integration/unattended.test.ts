@@ -256,6 +256,18 @@ describe("retention", () => {
     expect(await plane.names()).toEqual(busy);
   });
 
+  test("trials do not displace the latest run of the deployed Workflow", async () => {
+    const plane = await UnattendedPlane.open({ maxObjects: 2, runsPerWorkflow: 1 });
+    await plane.define();
+    await plane.submit("deployed");
+    for (const name of ["draft-1", "draft-2", "draft-3"]) {
+      await plane.wait(10);
+      await plane.submit(name, { trial: { workflows: { nightly: { jobs: lasting("1s") } } } });
+    }
+    await plane.wait(700);
+    expect(await plane.names()).toEqual(["deployed", "draft-2", "draft-3"]);
+  });
+
   test("neither the retention nor a TTL deletes a run before its keep-until time", async () => {
     const plane = await UnattendedPlane.open({ maxAgeSeconds: 1 });
     await plane.define();

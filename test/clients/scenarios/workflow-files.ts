@@ -44,6 +44,17 @@ export const scenarios: Scenarios = {
     await expect(admin.of(workflows).get({ name, namespace: admin.namespace })).rejects.toMatchObject({ code: 404 });
   },
 
+  async "a source leaves out secrets, and needs its folder and its Runtime"(context) {
+    const { client, shell, unique } = context;
+    const file = await save(context, unique("packed"), "");
+    await shell("echo A=1 > src/.secrets; sed -i 's/grep code word/test -e word -a ! -e .secrets/' workflow.yaml");
+    expect(await client.runWorkflowFile(file)).toMatchObject({ succeeded: true });
+    await shell("rm -r src");
+    await expect(client.runWorkflowFile(file)).rejects.toThrow("spec.source.path of Workflow packed-");
+    await save({ ...context, runtime: "missing" }, unique("packed"), "");
+    await expect(client.runWorkflowFile(file)).rejects.toThrow('Runtime "missing" does not exist');
+  },
+
   async "a deployment keeps the pauses of edited schedule entries"(context) {
     const { client, admin, unique, usesGateway } = context;
     const name = unique("deployed");
