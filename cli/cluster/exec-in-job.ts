@@ -70,7 +70,9 @@ async function specOfSteps(steps: readonly StepStatus[], { client, namespace }: 
   for (const { runName: name } of steps.flatMap((step) => step.steps ?? [step])) {
     const run = name === undefined ? undefined : await orNothing(client.of(runs).get({ name, namespace }));
     if (run === undefined) continue;
-    spec = run.spec;
+    // Repeating a failed installation would prevent the command from running at all.
+    const { install: _install, ...withoutInstall } = run.spec;
+    spec = run.status?.reason === "InstallFailed" ? withoutInstall : run.spec;
     if (spec.install !== undefined || initialInputOf(spec) === undefined) break;
   }
   return spec;
