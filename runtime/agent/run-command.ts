@@ -16,6 +16,8 @@ export interface CommandResult {
   readonly how: string;
   /** The end of its output, with the values of Secrets masked. */
   readonly output: string;
+  /** Undefined if the executor has restarted. */
+  readonly exit: ExecutionExit | undefined;
 }
 
 export interface CommandOutput {
@@ -55,7 +57,7 @@ export async function runCommand(
     for (const stream of ["stdout", "stderr"] as const) await write(stream, maskers[stream].end());
     // A program can also exit with 0 when it is stopped halfway.
     const isSuccess = exit?.cause === "exited" && exit.exitCode === 0;
-    return { isSuccess, how: describeExit(exit), output: tail.text() };
+    return { isSuccess, how: describeExit(exit), output: tail.text(), exit };
   } finally {
     signal.removeEventListener("abort", kill);
     await endCommand(calls, id);

@@ -69,3 +69,20 @@ test("a timeout of the installation also ends the Runs that waited for it, but n
   await world.assign("c");
   expect(await world.untilOver("c")).toMatchObject({ phase: "Succeeded" });
 });
+
+test("a restart of the executor during the last command loses the attempt, and is not blamed on the packages", async () => {
+  const world = new AgentWorld();
+  onTestFinished(() => world.crash());
+  const { spec } = await simulateInstall(world, 1);
+  let isFinishing = false;
+  world.programs.set("", (_, { args }) => {
+    isFinishing = args.some((arg) => arg.includes("template.json"));
+    return { durationMs: isFinishing ? 60_000 : 1 };
+  });
+  world.start();
+  await world.createRun("a", spec);
+  await world.assign("a");
+  await world.until(async () => isFinishing && (await world.executor.list()).length > 0);
+  world.executor.boot();
+  expect(await world.untilOver("a")).toMatchObject({ reason: "AttemptLost" });
+});

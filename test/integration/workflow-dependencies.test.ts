@@ -1,12 +1,13 @@
+import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
-import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims, pods, secrets } from "#kube/builtin.ts";
 import { strictestConfinement } from "#runtime/testing/landlock.ts";
 import { folderOf } from "../support/folders.ts";
-import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
-import { startPackageIndex } from "./support/package-index.ts";
+import { startPackageIndex, wheel } from "./support/package-index.ts";
 
 const password = "correct-horse";
 const named = (name: string) => ({ metadata: { name, namespace } });
@@ -34,13 +35,13 @@ const job = (...scripts: string[]): JobSpec => ({ "runs-on": "bash", steps: scri
 const secret = (key: string) => ({ valueFrom: { secretKeyRef: { name: "index", key } } });
 const indexEnv = () => Object.fromEntries(index.env.map(({ name, value }) => [name, value]));
 
-async function start(name: string, files: Record<string, string>, jobs: Record<string, JobSpec>) {
-  await cluster.create(runs, bashRun(name, `cp -R ${await folderOf(files)} "$KRUNTIME_ARTIFACTS_DIR/source"`));
-  const [artifact] = (await cluster.finished(name)).status?.artifactRefs ?? [];
-  if (artifact === undefined) throw new Error("could not store the source");
+async function start(name: string, files: Record<string, string | Uint8Array>, jobs: Record<string, JobSpec>) {
   const env = { ...indexEnv(), PIP_INDEX_URL: secret("url"), TOKEN: secret("password") };
-  const source = { artifact, install: { language: "python" as const, env } };
-  await cluster.create(workflows, { ...named(name), spec: { source, jobs } });
+  const source = { path: ".", install: { language: "python", env } };
+  const workflow = { apiVersion: "kruntimes.io/v1alpha1", kind: "Workflow", ...named(name), spec: { source, jobs } };
+  const folder = await folderOf({ ...files, "workflow.yaml": JSON.stringify(workflow) });
+  const deployed = await krt("workflow", "deploy", "-f", `${folder}/workflow.yaml`);
+  expect(deployed.code, deployed.err).toBe(0);
   await cluster.create(workflowRuns, { ...named(name), spec: { workflowRef: { name } } });
 }
 
@@ -49,6 +50,11 @@ async function logOf(name: string, phase = "Succeeded"): Promise<string> {
   const { out, err } = await krt("workflow", "logs", name);
   expect(status?.phase, out + err + JSON.stringify(status?.jobs)).toBe(phase);
   return out + err;
+}
+
+async function createRuntime(name: string, variable: { name: string; value: string }): Promise<void> {
+  const template = { spec: { containers: [{ name: "runtime", image: "debian", env: [variable] }] } };
+  await cluster.create(runtimes, bashRuntime({ secrets: ["index"], template }, name));
 }
 
 const pinned = { "requirements.txt": "greeting==1.0.0\n", "app.py": "import greeting\ngreeting.main()" };
@@ -140,7 +146,7 @@ test("a Python Runtime gets the locked versions, and the project's own modules a
   const files = {
     "pyproject.toml": `${pyproject}dependencies = ["greeting"]\nscripts = {own = "own:main"}`,
     "uv.lock": '[[package]]\nname = "greeting"\nversion = "1.0.0"',
-    "src/own.py": "from greeting import main",
+    "src/own.py": "from greeting import main\nfrom importlib.metadata import version\nassert version('own') == '1'",
   };
   await start("locked", files, { a: { ...job("import own, os\nown.main()\nos.system('own')"), "runs-on": "python" } });
   expect((await logOf("locked")).match(/greeting 1.0.0/g)).toHaveLength(2);
@@ -154,7 +160,51 @@ test("a failed installation shows the installer's error, without the credentials
   expect(log).toContain(error);
   expect(status?.jobs?.a?.steps).toMatchObject([{ reason: "InstallFailed", message: expect.stringContaining(error) }]);
   expect(log + JSON.stringify(status)).not.toContain(password);
-});
+  expect((await krt("workflow", "exec", "typo", "--", "cat", "requirements.txt")).out).toContain("no-${TOKEN}");
+}, 120_000);
+
+test("an installer that exceeds a limit of its job reports the limit", async () => {
+  const files = {
+    "requirements.txt": "-e .",
+    "pyproject.toml": pyproject,
+    "backend.py": "import signal\ndata = b'x' * 2**26\nsignal.pause()",
+  };
+  await start("limited", files, { a: { ...job("true"), resources: { limits: { memory: "64Mi" } } } });
+  expect((await cluster.workflowFinished("limited")).status?.jobs?.a?.steps).toMatchObject([
+    { reason: "MemoryLimitExceeded", message: expect.stringContaining("could not install the dependencies") },
+  ]);
+}, 120_000);
+
+test("steps cannot read the URL of a cloned requirement, which can contain a token", async () => {
+  const cwd = await folderOf({ "pyproject.toml": pyproject, "backend.py": backend, "src/own.py": "" });
+  const commit = "git init -q && git add . && git -c user.name=a -c user.email=a@example.com commit -qm a";
+  execFileSync("sh", ["-c", commit], { cwd });
+  const script = `module=$(python -c 'import own; print(own.__file__)') && ! grep -r ${cwd} "$(dirname "$module")/.."`;
+  await start("cloned", { "requirements.txt": `-e git+file://${cwd}#egg=own` }, { a: job(script) });
+  expect(await logOf("cloned")).toContain("Python packages: own==1");
+}, 120_000);
+
+test("a .python-version file does not make pip install the packages for another interpreter", async () => {
+  const python = execFileSync("python3", ["-c", "import sys; print(sys.executable)"], { encoding: "utf8" }).trim();
+  // Like a shim of pyenv, this program chooses the version by the current directory.
+  const shims = await folderOf({ python3: `#!/bin/sh\ntest ! -e .python-version && exec ${python} "$@"` });
+  await createRuntime("pyenv", { name: "PATH", value: `${shims}:${process.env.PATH}` });
+  await start("shim", { ...pinned, ".python-version": "3.99" }, { a: { ...job("greet"), "runs-on": "pyenv" } });
+  expect(await logOf("shim")).toContain("greeting 1.0.0");
+}, 120_000);
+
+test("a file that a variable of the Runtime refers to is never stale", async () => {
+  await createRuntime("wheels", { name: "PIP_FIND_LINKS", value: "wheels" });
+  for (const label of ["old", "new"]) {
+    const files = {
+      // PowerShell writes files in this encoding.
+      "requirements.txt": Buffer.from("\uFEFFgreeting==3.0.0\r\n", "utf16le"),
+      "wheels/greeting-3.0.0-py3-none-any.whl": wheel("3.0.0", label),
+    };
+    await start(label, files, { a: { ...job("greet"), "runs-on": "wheels" } });
+    expect(await logOf(label)).toContain(`greeting ${label}3.0.0`);
+  }
+}, 120_000);
 
 test("krt shows that a step waits for the installation, which can be terminated", async () => {
   await start("slow", { "requirements.txt": "slow" }, { a: job("true") });

@@ -2,15 +2,18 @@
  * Runs the commands of a shared installation. They get neither the variables nor the files of the Run, because other
  * Runs use the result.
  */
+import type { RunFailureReason } from "#api/reasons.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { withEncodings } from "#runtime/logs/encodings.ts";
 import { Masker, secretPatterns } from "#runtime/logs/masker.ts";
 import { LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
 import type { ProgramEnvironment } from "#runtime/references/environment.ts";
 import type { AttemptContext } from "../attempts/attempt.ts";
+import { nextExecutor } from "../attempts/execute.ts";
 import type { CommandOptions, InstallCommands } from "../dependencies/installer.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { type CommandOutput, type CommandResult, endCommand, runCommand } from "../run-command.ts";
+import { pythonIn } from "./programs.ts";
 
 /** The output goes to the log's `system` stream, which has no rate limit. */
 const maxLoggedLines = 5000;
@@ -18,6 +21,17 @@ const maxLoggedBytes = 1024 * 1024;
 
 /** The HOME and TMPDIR of an installer. Tools can leave credentials there, so it is removed before the first use. */
 export const scratchOf = (installation: string): string => `${installation}/tmp`;
+
+/** An installation ended for a reason other than its packages. */
+export class InstallInterruptedError extends Error {
+  override readonly name = "InstallInterruptedError";
+  readonly reason: RunFailureReason;
+
+  constructor(reason: RunFailureReason, problem: string) {
+    super(`could not install the dependencies: ${problem}`);
+    this.reason = reason;
+  }
+}
 
 interface CommandSettings {
   /** The request of the Run's program. */
@@ -58,6 +72,7 @@ export class IsolatedCommands implements InstallCommands {
     const { base, name, variables } = this.#settings;
     const { runUid, attempt, bootId, limits, backgroundOwner } = base;
     const scratch = installation && scratchOf(installation);
+    const entersProject = args[0] === "python3" && installation !== undefined && workingDir !== installation;
     const request = {
       runUid,
       attempt,
@@ -66,8 +81,8 @@ export class IsolatedCommands implements InstallCommands {
       ...(limits && { limits }),
       ...(backgroundOwner && { backgroundOwner }),
       operation: `${name}-${this.#context.deps.random.uuid()}`,
-      args,
-      workingDir,
+      args: entersProject ? pythonIn(workingDir, args.slice(1)) : args,
+      workingDir: entersProject ? installation : workingDir,
       allowedPaths: installation ? [installation] : [],
       env: {
         // The older way to install an editable project does not work with --target.
@@ -87,6 +102,13 @@ export class IsolatedCommands implements InstallCommands {
     };
     const result = await runCommand(this.#calls, request, output, signal);
     await this.#log([...splitters.stdout.end(), ...splitters.stderr.end()]);
+    const { exit, how } = result;
+    if (exit === undefined || exit.cause === "executor-stopped") {
+      // If the whole Pod is ending, the controller reports why.
+      await nextExecutor(this.#context.deps, bootId, signal);
+      throw new InstallInterruptedError("AttemptLost", how);
+    }
+    if (exit.breach !== undefined) throw new InstallInterruptedError(exit.breach.reason, exit.breach.message);
     return result;
   }
 

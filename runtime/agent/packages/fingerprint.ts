@@ -26,11 +26,10 @@ export function fingerprintOf(project: Project): string {
   for (const name of dependencyFiles.python) paths.add(name);
   if (refersToFiles(project)) paths.add(".");
   for (const directory of editable) if (!hasStaticMetadata(project, directory)) paths.add(directory);
-  // A link can lead to any other file.
-  const hasLinks = project.hashes.values().some((content) => content.startsWith(linkPrefix));
-  if (hasLinks && paths.size > dependencyFiles.python.length) paths.add(".");
   // No plan depends on this file, but Poetry reads it.
   paths.add("poetry.toml");
+  // A link can lead to any other file.
+  if (involvesLink(project, new Set([...paths, ...editable].filter((path) => path !== ".")))) paths.add(".");
 
   const hash = createHash("sha256");
   for (const path of [...project.hashes.keys()].sort()) {
@@ -39,6 +38,12 @@ export function fingerprintOf(project: Project): string {
     else if (isIn(editable, path)) hash.update(JSON.stringify([path, editableCode.test(path) || content]));
   }
   return hash.digest("hex");
+}
+
+/** Whether one of the paths is a link, contains a link, or passes through a link. */
+function involvesLink({ hashes }: Project, paths: ReadonlySet<string>): boolean {
+  const links = new Set(hashes.keys().filter((path) => hashes.get(path)?.startsWith(linkPrefix)));
+  return links.values().some((link) => isIn(paths, link)) || paths.values().some((path) => isIn(links, path));
 }
 
 function isIn(paths: ReadonlySet<string>, path: string): boolean {

@@ -9,7 +9,7 @@ import { IsolatedCommands, scratchOf } from "./commands.ts";
 import { fetchProject, fromStore, type PackageContext } from "./context.ts";
 import { readTemplate } from "./environment.ts";
 import { finishInstallation } from "./programs.ts";
-import { ownCommands } from "./summary.ts";
+import { ownPackage } from "./summary.ts";
 
 /** A project without dependencies still gets a virtual environment. */
 const emptyPlan: InstallPlan = {
@@ -68,7 +68,7 @@ async function fill(
     await unpackDirectory(files, store, artifact, directory, options);
   });
   await files.makeDirectory(scratchOf(installation));
-  const finish = finishInstallation(installation, ownCommands(project));
+  const finish = finishInstallation(installation, ownPackage(project));
   await runInstaller(plan, installation, {
     clock,
     files,

@@ -6,12 +6,8 @@ import { InstallFailedError } from "../dependencies/files.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { IsolatedCommands } from "./commands.ts";
 import { fetchProject, type PackageContext } from "./context.ts";
-import { identifyInterpreter } from "./programs.ts";
+import { identifyInterpreter, pathVariable, relativePath, relativePathMarker } from "./programs.ts";
 import { type ProjectSummary, summarize } from "./summary.ts";
-
-/** Variables that can make the installer read any file of the project. */
-const pathVariable = /_(FIND_LINKS|CONSTRAINT|REQUIREMENT|OVERRIDE|CONFIG_FILE)$/;
-const relativePath = /(^|\s)(?!\/|\w+:\/\/)\S/;
 
 export async function summaryOf(context: PackageContext): Promise<ProjectSummary> {
   const { projects } = context.pools.packages;
@@ -28,10 +24,13 @@ export async function installationKey(context: PackageContext, fingerprint: stri
     valueFrom?.secretKeyRef ? "secret" : "plain",
   );
   const { env } = await programEnvironment({ env: plain }, lookup);
-  const namesFile = Object.entries(env).some(([name, value]) => pathVariable.test(name) && relativePath.test(value));
+  const interpreter = await interpreterOf(context);
+  const namesFile =
+    interpreter.includes(relativePathMarker) ||
+    Object.entries(env).some(([name, value]) => pathVariable.test(name) && relativePath.test(value));
   const files = namesFile ? context.artifact.digest : fingerprint;
   // Pods can share a volume, but not their locks and the variables of their containers.
-  const parts = [deps.self.podUid, await interpreterOf(context), files, secret, env];
+  const parts = [deps.self.podUid, interpreter, files, secret, env];
   return sha256(stableJson(parts)).slice(0, 32);
 }
 
@@ -46,7 +45,7 @@ async function interpreterOf(context: PackageContext): Promise<string> {
   const commands = new IsolatedCommands(context, { base, note, name: "identify", variables: { env: {}, secrets: [] } });
   const { isSuccess, how, output } = await commands.run(identifyInterpreter, "/", signal, { quiet: true });
   if (!isSuccess) {
-    const advice = "use a Runtime that has Python, or set `source: files` on a job that needs no packages";
+    const advice = "use an image that has Python 3.8 or later, or set `source: files` on a job that needs no packages";
     throw failed(`python3 failed with ${how}; ${advice}`);
   }
   pools.packages.interpreters.set(base.bootId, output);

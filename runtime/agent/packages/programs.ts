@@ -1,12 +1,37 @@
 /** The parts of a shared installation that need the image's Python, which the agent's container does not have. */
+import type { OwnPackage } from "./summary.ts";
 
-/** Prints what distinguishes one interpreter from another. */
-export const identifyInterpreter: readonly string[] = [
-  "python3",
-  "-I",
-  "-c",
-  "import sys; print(sys.executable, sys.version)",
-];
+/** Variables that make the installer read a file of the project if their value has a {@link relativePath}. */
+export const pathVariable = /^(PIP|UV)_\w*(FIND_LINKS|CONSTRAINT|REQUIREMENT|OVERRIDE|CONFIG_FILE)$/;
+export const relativePath = /(^|\s)(?!\/|\w+:\/\/)\S/;
+export const relativePathMarker = "A variable has a relative path.";
+
+const identify = `
+import os, re, sys
+if sys.version_info < (3, 8):
+    sys.exit("This image has Python %d.%d." % sys.version_info[:2])
+print(sys.executable, sys.version)
+for name, value in os.environ.items():
+    if re.search(r"${pathVariable.source}", name) and re.search(r"${relativePath.source}", value):
+        print("${relativePathMarker}")
+`;
+
+/** Prints what distinguishes one interpreter from another, and whether the container's variables name project files. */
+export const identifyInterpreter: readonly string[] = ["python3", "-I", "-c", identify];
+
+const changeDirectory = `
+import os, sys
+os.chdir(sys.argv[1])
+os.execv(sys.executable, [sys.executable, *sys.argv[2:]])
+`;
+
+/**
+ * Returns a command that selects the interpreter before it enters a directory. A shim of pyenv or asdf would otherwise
+ * obey the project's .python-version, and pip would install packages for another interpreter than the jobs use.
+ */
+export function pythonIn(directory: string, args: readonly string[]): string[] {
+  return ["python3", "-I", "-c", changeDirectory, directory, ...args];
+}
 
 /** In the files of the template, these strings stand for paths that differ for each user of the installation. */
 export const placeholders = { environment: "@KRUNTIMES_ENVIRONMENT@", project: "@KRUNTIMES_PROJECT@" } as const;
@@ -19,7 +44,7 @@ from importlib import metadata
 from pathlib import Path
 
 directory = Path(sys.argv[1])
-own_commands = json.loads(sys.argv[2])
+own_package = json.loads(sys.argv[2])
 packages = directory / "packages"
 commands = directory / "bin"
 template = directory / "template"
@@ -49,9 +74,24 @@ def move_editable_hooks():
             hook.unlink()
 
 
+def remove_git_settings():
+    """The URL of a cloned requirement can contain a token, which is only for the installer."""
+    for path in [*directory.glob("src/*/.git"), *directory.glob("venv/src/*/.git")]:
+        shutil.rmtree(path)
+
+
+def write_own_metadata():
+    """Many packages look up their own version when they are imported."""
+    if "name" in own_package:
+        name = re.sub(r"[-_.]+", "_", own_package["name"]).lower()
+        info = packages / f"{name}-{own_package['version']}.dist-info"
+        info.mkdir(exist_ok=True)
+        (info / "METADATA").write_text("Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n".format(**own_package))
+
+
 def write_search_path():
     """pip hides the plain lines from isolated builds. The import runs the .pth files of those directories."""
-    own = [] if own_commands is None else ["${placeholders.project}/src", "${placeholders.project}"]
+    own = [] if not own_package else ["${placeholders.project}/src", "${placeholders.project}"]
     shared = [str(packages), *site.getsitepackages()]
     lines = [*own, *shared, f"import site; list(map(site.addsitedir, {shared!a}))"]
     # Jupyter looks for its templates and kernels only in the active environment.
@@ -83,7 +123,7 @@ def write_commands():
     """A console script names the interpreter that installed it, which does not see the user's environment."""
     for name in ("pip", "pip3", "pip%d.%d" % sys.version_info[:2]):
         add_command(name, "-m", "pip")
-    for name, target in (own_commands or {}).items():
+    for name, target in own_package.get("commands", {}).items():
         module, function = target.split(":")
         add_command(name, "-c", f"import sys, {module} as m; sys.argv[0] = {name!r}; sys.exit(m.{function}())")
     for script in packages.glob("bin/*"):
@@ -112,6 +152,8 @@ def write_template():
 
 
 move_editable_hooks()
+remove_git_settings()
+write_own_metadata()
 write_search_path()
 write_commands()
 write_template()
@@ -124,12 +166,12 @@ compileall.compile_dir(str(packages), quiet=2)
  * Returns the command that completes an installation. It writes the wrappers in `bin`, and `template.json`, from which
  * the agent creates virtual environments without starting a process.
  *
- * @param ownCommands set if the project itself is a package
+ * @param own set if the project itself is a package
  */
-export const finishInstallation = (directory: string, ownCommands: Record<string, string> | undefined): string[] => [
+export const finishInstallation = (directory: string, own: OwnPackage | undefined): string[] => [
   "python3",
   "-c",
   finish,
   directory,
-  JSON.stringify(ownCommands ?? null),
+  JSON.stringify(own ?? {}),
 ];

@@ -13,7 +13,9 @@ import { ArtifactInvalidError, ArtifactMissingError, StoreUnavailableError } fro
 import { errorMessage } from "#util/error-message.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { writeStatus } from "../attempts/attempt-status.ts";
+import { lossEvent } from "../attempts/execute.ts";
 import { InstallFailedError } from "../dependencies/files.ts";
+import { InstallInterruptedError } from "./commands.ts";
 import type { PackageContext } from "./context.ts";
 import { ensureEnvironment, withEnvironment } from "./environment.ts";
 import { installShared } from "./install.ts";
@@ -47,6 +49,7 @@ export async function providePackages(
     if (reason !== undefined) await note(`Error: ${message.split("\n", 1)[0]}`);
     if (!context.life.aborted) await attempt.log.end(run, layout);
     if (reason === undefined) throw error;
+    if (reason === "AttemptLost") return lossEvent(context.deps, run, message, signal);
     return { type: "FAILED", reason, message };
   }
 }
@@ -88,6 +91,7 @@ async function report(context: PackageContext, type: "INSTALL" | "INSTALLED"): P
 }
 
 function reasonOf(error: unknown): RunFailureReason | undefined {
+  if (error instanceof InstallInterruptedError) return error.reason;
   if (error instanceof MissingReferenceError) return "SecretNotAvailable";
   if (error instanceof StoreUnavailableError) return "ArtifactStoreUnavailable";
   if (error instanceof BootIdChangedError || error instanceof AttemptOverError) return "AttemptLost";

@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import type { Project } from "./project.ts";
 
 export interface Requirements {
-  /** The requirements that an index resolves, such as `pandas>=2`. */
+  /** The requirements that an index or a Git server resolves, such as `pandas>=2`. */
   readonly named: string[];
   /** The lines of constraints files. */
   readonly constraints: string[];
@@ -32,6 +32,7 @@ export function readRequirements({ texts }: Project): Requirements {
       const beside = localPath(value, posix.dirname(file));
       const hasSeveralOptions = name !== undefined && /\s-/.test(line);
       if (hasSeveralOptions) found.paths.add(".");
+      else if (remote.test(value) && value.includes("git+")) list.push(withName(value));
       else if (remote.test(value)) continue;
       else if (name === "-r" || name === "--requirement") queue.set(beside, found.named);
       else if (name === "-c" || name === "--constraint") queue.set(beside, found.constraints);
@@ -45,6 +46,12 @@ export function readRequirements({ texts }: Project): Requirements {
   return found;
 }
 
+/** Gives a bare Git URL the name of its repository. Messages must not show the URL, which can contain a token. */
+function withName(requirement: string): string {
+  const [, path] = /^git\+\w+:\/\/[^/]*([^@#?\s]*)/.exec(requirement) ?? [];
+  return path === undefined ? requirement : `${posix.basename(path, ".git")} @ ${requirement}`;
+}
+
 const linesOf = (text: string): string[] =>
   text
     .replaceAll(/(^|[ \t])#.*/gm, "")
@@ -55,6 +62,6 @@ const linesOf = (text: string): string[] =>
 
 /** Returns a path without its extras, or `.` if the value is anything more than a plain path. */
 function localPath(value: string, base = "."): string {
-  const path = /^([\w.+/-]+)(\[[\w, .-]*\])?$/.exec(value)?.[1];
+  const path = /^([\w.+/-]{1,1024})(\[[\w, .-]*\])?$/.exec(value)?.[1];
   return path === undefined ? "." : posix.join(base, path, ".");
 }

@@ -7,8 +7,11 @@ import { summarize } from "./summary.ts";
 
 type Tree = Record<string, string>;
 
-async function summaryOf(tree: Tree) {
-  const archive = tarGz(...Object.entries(tree).map(([path, content]) => ({ path, content })));
+async function summaryOf(tree: Tree, links: Tree = {}) {
+  const archive = tarGz(
+    ...Object.entries(tree).map(([path, content]) => ({ path, content })),
+    ...Object.entries(links).map(([path, linkpath]) => ({ path, linkpath, type: "SymbolicLink" })),
+  );
   return summarize(await readProject(only(archive), sourceLimits));
 }
 
@@ -50,7 +53,25 @@ test.each<[Tree, string[]]>([
   expect(relevant).toEqual([...Object.keys(own), ...expected]);
 });
 
+test.each([
+  ["./wheels/a.whl", "README.md", false],
+  ["./wheels/a.whl", "wheels/a.whl", true],
+  ["./wheels/a.whl", "wheels", true],
+  ["-f wheels", "wheels/a.whl", true],
+  ["-e lib", "lib/LICENSE", true],
+  ["a", "poetry.toml", true],
+])("with the requirement %s and the link %s, other files count: %s", async (requirement, link, expected) => {
+  const tree = { ...requiring(requirement), "lib/pyproject.toml": project };
+  const before = await summaryOf({ ...tree, other: "1" }, { [link]: "other" });
+  const after = await summaryOf({ ...tree, other: "2" }, { [link]: "other" });
+  expect(after.fingerprint !== before.fingerprint).toBe(expected);
+});
+
 test.each<[Tree, string | undefined]>([
+  [requiring("a @ git+https://example.com/a@main\n-e git+ssh://git@example.com/b.git#egg=b"), "a, b"],
+  [requiring("git+https://ci:token@example.com/team/a.git@fix/b"), "a"],
+  [requiring("a @ git+https://example.com/a@v1.2\ngit+https://example.com/b@c0ffee12#egg=b"), undefined],
+  [requiring("-i https://example.com\na @ https://example.com/a-1.whl"), undefined],
   [requiring("a==1\nb>=1\nc==1.*\nd; os_name == 'posix'"), "b, c, d"],
   [{ ...requiring("A_b\n-c pins.txt"), "pins.txt": "a-b==1\nunused<2" }, undefined],
   [{ "pyproject.toml": `${project}dependencies = ["a"]` }, "a"],

@@ -23,11 +23,17 @@ export function summarize(project: Project): ProjectSummary {
   }
   const names = [...new Set(unpinnedPackages(project))].map((name) => name.slice(0, 100));
   const shown = names.slice(0, maxNames).join(", ") + (names.length > maxNames ? " and others" : "");
-  const warning = `Warning: no exact version is set for ${shown}, so each Pod can install a different version. Pin versions with ==, or use pyproject.toml with a lock file.`;
+  const warning = `Warning: no exact version is set for ${shown}, so each Pod can install a different version. Pin versions with == or a Git commit, or use pyproject.toml with a lock file.`;
   return { fingerprint: fingerprintOf(project), warning: names.length > 0 ? warning : undefined };
 }
 
-const isPinned = (requirement: string): boolean => /^[^;]*(@|== *[\w.+!-]+($|[\s;,)]))/.test(requirement);
+/** Only the server can distinguish a tag from a branch, so a ref counts as a tag if it looks like a version. */
+const commitOrTag = /^[\da-f]{7,64}$|^v?\d+$|\d\.\d/;
+
+function isPinned(requirement: string): boolean {
+  const git = /\bgit\+(?:https?|ssh|git):\/\/[^/]*[^@#\s]*@?([^#;\s]*)/.exec(requirement);
+  return git ? commitOrTag.test(git[1] ?? "") : /^[^;]*(@|== *[\w.+!-]+($|[\s;,)]))/.test(requirement);
+}
 
 function unpinnedPackages(project: Project): string[] {
   if (project.texts.has("requirements.txt")) {
@@ -49,12 +55,24 @@ function unpinnedPackages(project: Project): string[] {
   return [...unpinned];
 }
 
-/** Returns the commands of a project that uv or Poetry would install as a package, or undefined for other projects. */
-export function ownCommands(project: Project): Record<string, string> | undefined {
+export interface OwnPackage {
+  readonly name: string | undefined;
+  readonly version: string;
+  readonly commands: Readonly<Record<string, string>>;
+}
+
+/** Describes a project that uv or Poetry would install as a package. Returns undefined for other projects. */
+export function ownPackage(project: Project): OwnPackage | undefined {
   const pyproject = pyprojectOf(project);
   if (project.texts.has("requirements.txt") || at(pyproject, "build-system") === undefined) return undefined;
-  const scripts = at(pyproject, "project", "scripts") ?? at(pyproject, "tool", "poetry", "scripts") ?? {};
+  const field = (key: string) => at(pyproject, "project", key) ?? at(pyproject, "tool", "poetry", key);
+  const word = (value: unknown) => (typeof value === "string" && /^\w[\w.+!-]*$/.test(value) ? value : undefined);
   const isValid = ([name, target]: [string, unknown]) =>
     /^\w[\w.-]*$/.test(name) && typeof target === "string" && /^[\w.]+:[\w.]+$/.test(target);
-  return Object.fromEntries(Object.entries(scripts).filter(isValid));
+  return {
+    name: word(field("name")),
+    // Only a build can determine a dynamic version.
+    version: word(field("version")) ?? "0+unknown",
+    commands: Object.fromEntries(Object.entries(field("scripts") ?? {}).filter(isValid)),
+  };
 }
