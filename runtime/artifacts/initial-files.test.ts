@@ -160,3 +160,10 @@ test.each([
   await expect(stage({ ref: await put("result", data), path })).rejects.toThrow("different content already exists");
   expect(await contents()).toEqual({ ...project, [edited]: "edited" });
 });
+
+test.each(["new", "data"])("a download to the directory %s cannot contain a symbolic link", async (path) => {
+  const { store, initial, stage } = await setup();
+  const bytes = tarGz({ path: "input.csv", type: "SymbolicLink", linkpath: "../main.py" });
+  const stored = await store.put({ runUid: "upload", name: "linked" }, only(bytes), { maxBytes: bytes.length });
+  await expect(stage({ ref: { ...initial.ref, ...stored }, path })).rejects.toThrow("not links or devices");
+});

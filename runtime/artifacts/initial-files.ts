@@ -19,7 +19,7 @@ export interface UnpackOptions {
 }
 
 /** Downloads and verifies a directory artifact. `directory` must be missing or empty. After an error, the caller removes it. */
-export async function unpackDirectory(
+export async function unpackArtifact(
   files: Files,
   store: ArtifactStore,
   ref: ArtifactRef,
@@ -29,11 +29,13 @@ export async function unpackDirectory(
   await files.makeDirectory(directory, 0o750);
   // It is unpacked while it downloads, because a copy of the archive would need as much space again.
   await reserve(ref.sizeBytes, (claim) =>
-    download(store, ref, signal, (bytes) =>
-      unpackTarGz(files, bytes, directory, { ...limits, allowsLinks: true }, { claim }),
-    ),
+    download(store, ref, signal, (bytes) => unpackTarGz(files, bytes, directory, limits, { claim })),
   );
 }
+
+/** Unpacks the initial files. Unlike other inputs, they are the program itself, so they can contain symbolic links. */
+export const unpackDirectory: typeof unpackArtifact = (files, store, ref, directory, options) =>
+  unpackArtifact(files, store, ref, directory, { ...options, limits: { ...options.limits, allowsLinks: true } });
 
 /** The record is saved with the workspace, so it follows a move. Without a workspace, every attempt starts with no files. */
 export async function hasInitialFiles(files: Files, layout: RunLayout, { digest }: ArtifactRef): Promise<boolean> {

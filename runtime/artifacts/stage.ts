@@ -4,7 +4,12 @@ import type { RunLayout } from "#files/layout.ts";
 import { type FileInfo, type Files, FilesError, isFilesError } from "#files/port.ts";
 import { type ClaimSpace, unlimitedSpace } from "#files/space.ts";
 import { download } from "#runtime/artifacts/download.ts";
-import { stageInitialFiles, type UnpackOptions, unpackDirectory } from "#runtime/artifacts/initial-files.ts";
+import {
+  stageInitialFiles,
+  type UnpackOptions,
+  unpackArtifact,
+  unpackDirectory,
+} from "#runtime/artifacts/initial-files.ts";
 import { applyMerge, planMerge } from "#runtime/artifacts/merge.ts";
 import { fileDigest, sameContent, sameTree } from "#runtime/artifacts/same-content.ts";
 import { noteStaged, stagedBy } from "#runtime/artifacts/staged-record.ts";
@@ -121,7 +126,7 @@ async function stageOne(
   const original = existing && (await request.originalOf(path));
   const complete = `${incoming}/received`;
   if (ref.type === "Directory" && existing?.kind === "Directory" && original && (await isDirectory(files, original))) {
-    await unpackDirectory(files, store, ref, complete, request);
+    await unpackArtifact(files, store, ref, complete, request);
     const merge = { received: complete, destination, original, isOwned, limits, signal };
     const paths = await Array.fromAsync(planMerge(files, merge));
     await noteStaged(files, layout.staged, path, owner);
@@ -144,7 +149,7 @@ async function stageOne(
   if (ref.type === "File") {
     await reserve(ref.sizeBytes, (claim) => receive(files, store, ref, complete, { signal, claim }));
   } else {
-    await unpackDirectory(files, store, ref, complete, request);
+    await unpackArtifact(files, store, ref, complete, request);
     if (isProtected) {
       if (await sameTree(files, complete, destination, limits)) return;
       throw occupied(existing);
