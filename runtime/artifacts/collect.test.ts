@@ -355,3 +355,9 @@ test.each([
 ] as const)("the media type of %s (%s) is %s", (name, type, want) => {
   expect(contentTypeOf(name, type)).toBe(want);
 });
+
+test("a program cannot use the name of a Git source, which would keep its artifact from expiring", async () => {
+  const { files, collect } = await setup();
+  await files.writeFile(`${dir}/kruntimes-git-source`, bytes("data"));
+  await expect(collect()).rejects.toThrow("is reserved");
+});

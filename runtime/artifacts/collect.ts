@@ -1,4 +1,5 @@
 import { retentionDirectory } from "#api/artifact-retention.ts";
+import { gitSourceArtifact } from "#api/git-source.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { checkArtifactName } from "#api/paths.ts";
 import { type Entry, type Files, isFilesError } from "#files/port.ts";
@@ -19,6 +20,8 @@ export interface CollectRequest {
   /** Name of the Runtime, for messages. */
   readonly runtime: string;
   readonly limits: ArtifactLimits;
+  /** Whether the directory has a Git source, instead of the results of a program. */
+  readonly isSource?: boolean;
   /** By default, the artifacts do not expire. */
   readonly retention?: Retention;
   /** Returns whether a name contains the value of a Secret. By default, no name does. */
@@ -113,6 +116,8 @@ async function examine(files: Files, request: CollectRequest, entry: Entry, budg
   const type = plainKind(entry, what);
   const violation = checkArtifactName(entry.name);
   if (violation !== undefined) throw new ArtifactInvalidError(`artifact: ${violation.message}; ${violation.advice}`);
+  if (entry.name === gitSourceArtifact && !request.isSource)
+    throw new ArtifactInvalidError(`the name "${entry.name}" is reserved for Git sources; rename the artifact`);
   if (request.reveals?.(entry.name)) {
     throw new ArtifactInvalidError(
       "an artifact name contains the value of a Secret, and artifact names are visible to anyone who can read the Run; rename the artifact",

@@ -186,10 +186,10 @@ export async function upload(
 }
 
 /** A source keeps its symbolic links, and does not expire. */
-function storageRules(run: Run, deps: AgentDeps): Pick<CollectRequest, "limits" | "retention"> {
+function storageRules(run: Run, deps: AgentDeps): Pick<CollectRequest, "limits" | "retention" | "isSource"> {
   const limits = deps.artifactLimits;
   if (run.spec.mode?.task?.storeSource === undefined) return { limits, retention: retentionFor(run, deps) };
-  return { limits: { ...limits, tree: { ...limits.tree, allowsLinks: true } } };
+  return { isSource: true, limits: { ...limits, tree: { ...limits.tree, allowsLinks: true } } };
 }
 
 function retentionFor({ spec }: Run, { artifactRetentionMs }: AgentDeps): Retention {
