@@ -35,7 +35,11 @@ export interface RunDefaults {
 /** Where the value of `secrets.NAME` comes from. The controller never sees the value. */
 export type SecretSource =
   /** An environment variable of the Run. The variable is not set if the secret does not exist. */
-  | { readonly variable: string }
+  | {
+      readonly variable: string;
+      /** The value comes from a ConfigMap, so outputs may contain it. */
+      readonly isPublic?: true;
+    }
   /** An entry in the `secrets` of a calling job, with the contexts and secrets of the caller that the entry refers to. */
   | { readonly template: string; readonly contexts: JsonObject; readonly secrets: SecretSources };
 

@@ -53,6 +53,18 @@ test("scripts, built-in actions and Batches get the values, and a missing value 
   expect((await krt("artifact", "list", "values")).out).toContain("production");
 });
 
+test("the outputs of a built-in action can contain the value of a ConfigMap, but not of a Secret", async () => {
+  const steps = ["MODE", "PASSWORD"].map((name) => ({
+    uses: "actions/cache/restore@v4",
+    with: { path: "cached", key: `\${{ env.${name} }}` },
+  }));
+  const env = { MODE: setting("mode"), PASSWORD: password };
+  await cluster.create(workflowRuns, workflowRun("outputs", { a: { "runs-on": "bash", env, steps } }));
+  const { status } = await cluster.workflowFinished("outputs");
+  expect(status?.jobs?.a?.steps?.[0]?.outputs).toMatchObject({ "cache-primary-key": "production" });
+  expect(JSON.stringify(status)).not.toContain("horse");
+});
+
 test("after a move, later steps and commands mask the key that an Action has read, and no output can contain it", async () => {
   const steps = [
     { uses: "login" },

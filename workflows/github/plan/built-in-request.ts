@@ -8,7 +8,7 @@ import type { Expression, Template } from "../../expressions/compile.ts";
 import { type ContextValues, evaluateExpression } from "../../expressions/evaluate.ts";
 import { ExternalValue } from "../../expressions/external-value.ts";
 import type { BuiltInWork } from "../../plan.ts";
-import type { StepRequest, StepTask } from "../../runner-protocol.ts";
+import type { SecretSource, StepRequest, StepTask } from "../../runner-protocol.ts";
 import { downloadsOf, type RunnerCall } from "./request.ts";
 import { traceSecrets } from "./secrets.ts";
 
@@ -68,7 +68,7 @@ export function builtInCall(
     defaults: {},
     jobStatus,
     steps: {},
-    secrets: { ...secrets, ...Object.fromEntries(variables.map(({ name }) => [name, { variable: name }])) },
+    secrets: { ...secrets, ...Object.fromEntries(variables.map((variable) => [variable.name, sourceOf(variable)])) },
     labels: [],
   };
   const step = task.phase === "main" ? task.step : {};
@@ -79,3 +79,8 @@ export function builtInCall(
     ...(builtinInfo(step.uses ?? "")?.downloads && { downloads: downloadsOf(step, { contexts }) }),
   };
 }
+
+const sourceOf = ({ name, valueFrom }: EnvVar): SecretSource => ({
+  variable: name,
+  ...(valueFrom?.configMapKeyRef && { isPublic: true }),
+});

@@ -122,12 +122,18 @@ export class Job implements JobFacts {
 
   /** Remembers the secrets in a value that later steps can read, so that those steps do not publish them as outputs. */
   trackSecrets(value: string): void {
-    for (const part of secretParts(Object.values(this.secrets))) if (value.includes(part)) this.mask(part);
+    for (const part of secretParts(this.#privateValues)) if (value.includes(part)) this.mask(part);
+  }
+
+  get #privateValues(): string[] {
+    return Object.entries(this.request.secrets)
+      .filter(([, source]) => !("isPublic" in source))
+      .map(([name]) => this.secrets[name] ?? "");
   }
 
   /** The strings that must not appear in the status of a Run. */
   get sensitive(): string[] {
-    return secretParts([...Object.values(this.secrets), ...this.state.masks]);
+    return secretParts([...this.#privateValues, ...this.state.masks]);
   }
 
   /** In a native workflow, the next step is a plain script that reads the agent's files. */
