@@ -5,7 +5,7 @@ import { type Reference, referencesIn, type ValueFrom } from "#api/references.ts
 import { tooLong } from "#api/validation/rule.ts";
 import { type FieldError, under } from "../field-error.ts";
 import { jobKind } from "../jobs/kinds.ts";
-import { type EnvPlan, fetchOf, type JobPlan, stepsOf } from "../plan.ts";
+import { type EnvPlan, fetchOf, gateOf, type JobPlan, stepsOf } from "../plan.ts";
 
 interface Variable {
   readonly valueFrom: ValueFrom;
@@ -21,7 +21,8 @@ function variablesIn(env: EnvPlan, owner: string): Variable[] {
 }
 
 function variablesOf(job: JobPlan, workflowEnv: EnvPlan): Variable[] {
-  if (!jobKind(job.work).inheritsEnv) return [];
+  const hasOnlyGates = job.work.kind === "steps" && stepsOf(job).every(gateOf);
+  if (hasOnlyGates || !jobKind(job.work).inheritsEnv) return [];
   const inherited = new Map([...workflowEnv].filter(([name]) => !job.env.has(name)));
   const variables = [...variablesIn(inherited, "spec"), ...variablesIn(job.env, job.path)];
   for (const { env, path, work } of stepsOf(job)) {

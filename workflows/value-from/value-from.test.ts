@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import type { StepSpec } from "#api/kinds/job.ts";
-import { compileAction, workflowErrors } from "../compile-workflow.ts";
+import { compileAction, compileWorkflow, workflowErrors } from "../compile-workflow.ts";
 import { formatErrors } from "../field-error.ts";
+import { unlistedReferenceErrors } from "./unlisted.ts";
 
 const ref = { name: "settings", key: "mode" };
 const env = { MODE: { valueFrom: { configMapKeyRef: ref } } };
@@ -49,4 +50,16 @@ test("a service gets a reference only through a variable of its job", () => {
     errorsOf({ run: "true" }, { services: { db: { image: "redis", env: variables } } });
   expect(withService(env)).toMatchObject([{ path: "spec.jobs.a.services.db.env.MODE" }]);
   expect(withService({ MODE: "${{ env.MODE }}" })).toEqual([]);
+});
+
+test("the Runtime of a job that has only a gate does not need to list the workflow's references", async () => {
+  const jobs = {
+    approve: { "runs-on": "gates", steps: [{ suspend: {} }] },
+    deploy: { "runs-on": "scripts", steps: [{ run: "true" }] },
+  };
+  const compiled = compileWorkflow({ env, jobs });
+  const spec = { template: { spec: { containers: [] } } };
+  expect(compiled.ok && (await unlistedReferenceErrors(compiled.plan, async () => ({ spec })))).toMatchObject([
+    { message: "Runtime scripts does not list ConfigMap settings" },
+  ]);
 });
