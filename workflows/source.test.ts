@@ -26,6 +26,7 @@ test.each<[string, WorkflowSpec, RegExp]>([
   ["an empty source", { source: {}, jobs: { job } }, /does not specify any files/],
   ["two origins", { source: { path: ".", artifact }, jobs: { job } }, /both path and artifact/],
   ["a single file", { source: { artifact: { ...artifact, type: "File" } }, jobs: { job } }, /not a directory/],
+  ["a wrong driver", { source: { artifact: { ...artifact, driver: "S3" } }, jobs: { job } }, /must match driver/],
   ["files without a source", { jobs: { a: { ...job, source: "files" } } }, /jobs\.a\.source.*has no source/],
   ["the source of a call", withJob({ uses: "other", source: "none" }), /only the source that it declares/],
   ["a checkout over the source", withJob(checkout()), /steps\[0\]\.uses.*would overwrite the files/],

@@ -32,6 +32,9 @@ export function compileSource(spec: WorkflowSpec, specPath: string, errors: Fiel
     errors.push(required(at, "the source does not specify any files", "Set path to a folder, or set git."));
   } else if (artifact !== undefined && artifact.type !== "Directory") {
     errors.push(invalid(under(at, "artifact", "type"), "the source is not a directory", "Set path to a folder."));
+  } else if (artifact !== undefined && Object.keys(artifact.location).join() !== artifact.driver.toLowerCase()) {
+    // The CRD's rules do not apply to the definitions of a trial.
+    errors.push(invalid(under(at, "artifact", "location"), "location must match driver", "Set path to a folder."));
   }
   const install = source.install && compileInstall(source.install, under(at, "install"), errors);
   return { ...(artifact && { artifact }), ...(fetch && { fetch }), ...(install && { install }) };
