@@ -1,5 +1,6 @@
 /** Finds the `actions/checkout` steps of a kruntimes workflow that can get different commits in one run. */
 
+import type { GitSource } from "#api/kinds/git-source.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { builtinInfo } from "../built-in-actions.ts";
 import { type FieldError, under } from "../field-error.ts";
@@ -8,6 +9,8 @@ import { callOf, type EnvPlan, type JobPlan, type StepPlan, stepsOf, type Workfl
 interface Checkout {
   /** The repository and the ref, as they are written. */
   readonly target: string;
+  readonly repository: string;
+  readonly ref: string;
   readonly path: string;
 }
 
@@ -15,12 +18,27 @@ interface Checkout {
 const pinned = /^[0-9a-f]{40,64}$|\$\{\{.*(sha|commit|\.outputs\.)/is;
 
 export function checkoutWarnings(plan: WorkflowPlan): FieldError[] {
-  const message =
-    "each actions/checkout fetches the latest commit, so a run can test one commit and publish another; use spec.source.git in a Workflow";
+  const problem = "each actions/checkout fetches the latest commit, so a run can test one commit and publish another";
   const advice = "Alternatively, pass the output `commit` of the first checkout to with.ref of the others.";
-  const repeated = byTarget(checkoutsOf(plan, new Map())).flatMap(([, second]) => second ?? []);
-  return repeated.map(({ path }) => invalid(path, message, advice));
+  const git = plan.source?.fetch?.git;
+  return byTarget(checkoutsOf(plan, new Map())).flatMap(([first, second]) => {
+    if (git && first && fetchesSourceAgain(first, git))
+      return invalid(first.path, `${problem}; set with.ref to run.commit`, "Write `ref: ${{ run.commit }}`.");
+    return second ? invalid(second.path, `${problem}; use spec.source.git in a Workflow`, advice) : [];
+  });
 }
+
+/** Returns OWNER/NAME for a repository's name, its HTTPS URL or its SSH URL. */
+const shortName = (repository: string): string =>
+  repository
+    .toLowerCase()
+    .replace(/(\.git)?\/?$/, "")
+    .split(/[/:]/)
+    .slice(-2)
+    .join("/");
+
+const fetchesSourceAgain = ({ repository, ref }: Checkout, { repoURL, commitSHA }: GitSource): boolean =>
+  shortName(repository) === shortName(repoURL) && (ref === "" || ref === commitSHA);
 
 const byTarget = (checkouts: readonly Checkout[]): Checkout[][] => [
   ...Map.groupBy(checkouts, ({ target }) => target).values(),
@@ -46,7 +64,7 @@ function checkoutsInCall(job: JobPlan, called: Map<string, Checkout[]>): Checkou
   // The caller may pass a commit, or a different repository in each call.
   return inner
     .filter(({ target }) => !target.includes("inputs."))
-    .map(({ target }) => ({ target, path: under(job.path, "uses") }));
+    .map((checkout) => ({ ...checkout, path: under(job.path, "uses") }));
 }
 
 /** @param envs the variables of the step, innermost first */
@@ -60,5 +78,5 @@ function checkoutIn({ work, path }: StepPlan, envs: readonly EnvPlan[]): Checkou
   const ref = input("ref") || variable("GITHUB_SHA");
   // A local run copies the user's working tree.
   if (repository.startsWith("/") || pinned.test(ref)) return [];
-  return [{ target: `${repository} ${ref}`, path: under(path, "uses") }];
+  return [{ target: `${repository} ${ref}`, repository, ref, path: under(path, "uses") }];
 }

@@ -57,3 +57,17 @@ test.each<[string, WorkflowSpec["jobs"], string[]]>([
   const compiled = compileWorkflow({ jobs }, { path: "spec", templates });
   expect(compiled.ok && checkoutWarnings(compiled.plan).map(({ path }) => path)).toEqual(paths);
 });
+
+test.each<[Record<string, string>, number]>([
+  [{ repository: "team/app" }, 1],
+  [{ repository: "team/app", ref: "main" }, 1],
+  [{ repository: "team/app", ref: "gh-pages" }, 0],
+  [{ repository: "team/app", ref: "${{ run.commit }}" }, 0],
+  [{ repository: "team/other" }, 0],
+])("beside a Git source, a single checkout with %j gets %i warnings", (inputs, count) => {
+  const jobs = { a: job, b: { ...checkout(inputs), source: "none" } };
+  const compiled = compileWorkflow(
+    workflow({ repoURL: "https://github.com/Team/app.git", commitSHA: "main" }, { jobs }),
+  );
+  expect(compiled.ok && checkoutWarnings(compiled.plan)).toHaveLength(count);
+});
