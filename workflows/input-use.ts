@@ -37,6 +37,8 @@ export function usesInputs(
 export const usesCommit = (plan: Pick<WorkflowPlan, "env">, job: JobPlan): boolean =>
   anyUses(withInherited(plan, job), new Set(["commit"]), "run");
 
+export const conditionUsesCommit = (job: JobPlan): boolean => anyUses(inCondition(job.if), new Set(["commit"]), "run");
+
 function withInherited(plan: Pick<WorkflowPlan, "env">, job: JobPlan): Expression[] {
   const inherited = jobKind(job.work).inheritsEnv ? inEnv(plan.env) : [];
   return [...inherited, ...inJob(job)];

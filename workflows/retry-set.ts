@@ -65,7 +65,8 @@ export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): R
   for (const id of outdatedApprovals(plan, jobs, choice.changed)) set.set(id, "all");
   if (set.size > 0) {
     for (const [id, job] of plan.jobs) if (joinsEveryRetry(job, jobs, choice.values)) set.set(id, "all");
-    for (const { id } of jobsLackingSource(plan, jobs)) set.set(id, "all");
+    for (const { id } of jobsLackingSource(plan, jobs, choice.values)) set.set(id, "all");
+    for (const id of approvalsWithoutCommit(plan, jobs, choice.values)) set.set(id, "all");
     addDependentsAndUndone(plan, jobs, choice.values, set);
     addStoppedApprovals(plan, jobs, choice, set);
   }
@@ -75,9 +76,18 @@ export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): R
 }
 
 /** If the Git source was not fetched, returns the job that fetches it, and the jobs that need its files or its commit. */
-function jobsLackingSource(plan: WorkflowPlan, jobs: Jobs): JobPlan[] {
-  if (plan.source?.fetch === undefined || !hasWorkLeft(memberOf(jobs, sourceJobId))) return [];
+function jobsLackingSource(plan: WorkflowPlan, jobs: Jobs, values: RunValues): JobPlan[] {
+  if (plan.source?.fetch === undefined) return [];
+  // The top-level run can reject the result of a successful fetch.
+  const wasRejected = !values.run.commit && Object.values(jobs).some(({ reason }) => reason === "SourceFailed");
+  if (!wasRejected && !hasWorkLeft(memberOf(jobs, sourceJobId))) return [];
   return [...plan.jobs.values()].filter((job) => fetchOf(job) || receivesSource(plan, job) || usesCommit(plan, job));
+}
+
+/** Returns the jobs whose gates guard the Git source, but asked while the run had no commit. */
+export function approvalsWithoutCommit(plan: WorkflowPlan, jobs: Jobs, values: RunValues): string[] {
+  const lacking = jobsLackingSource(plan, jobs, values);
+  return lacking.length === 0 ? [] : gatesBefore(plan, jobs, (job) => lacking.includes(job));
 }
 
 function joinsEveryRetry(job: JobPlan, jobs: Jobs, values: RunValues): boolean {

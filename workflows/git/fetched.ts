@@ -29,6 +29,22 @@ export function evaluateGit({ git: written, ref }: FetchWork, { inputs }: RunVal
 export const findFetched = (sources: readonly FetchedSource[] | undefined, git: GitSource): FetchedSource | undefined =>
   sources?.find((each) => jsonEqual(each.git, git));
 
+/** Returns the commit of a ref that the run has fetched for any directory, Secret or Runtime. */
+export const resolvedCommit = (
+  sources: readonly FetchedSource[],
+  { repoURL, commitSHA }: GitSource,
+): string | undefined => sources.find(({ git }) => git.repoURL === repoURL && git.commitSHA === commitSHA)?.commit;
+
+/** Explains why a new source would give the run a second commit for the same ref. */
+export function commitConflict(
+  sources: readonly FetchedSource[],
+  { git, commit }: Omit<FetchedSource, "artifact">,
+): string | undefined {
+  const resolved = resolvedCommit(sources, git) ?? commit;
+  if (resolved === commit || findFetched(sources, git) !== undefined) return undefined;
+  return `${git.commitSHA} was fetched at commit ${commit}, but another Workflow of the run uses commit ${resolved}`;
+}
+
 /** Returns the entry for a Workflow's source, with the inputs of one run. */
 export function fetchedFor(
   sources: readonly FetchedSource[] | undefined,

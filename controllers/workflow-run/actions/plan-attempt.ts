@@ -4,7 +4,7 @@ import { canKeepWork, type PartialJob } from "#machines/workflow-action/partial-
 import { formatErrors } from "#workflows/field-error.ts";
 import type { NodeFieldSelector } from "#workflows/node-field-selector.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
-import { outdatedApprovals, retrySet } from "#workflows/retry-set.ts";
+import { approvalsWithoutCommit, outdatedApprovals, retrySet } from "#workflows/retry-set.ts";
 import { overrideInputs } from "#workflows/run-inputs.ts";
 import { runValues } from "#workflows/values.ts";
 import { type AttemptContext, type AttemptPlan, type FamilyContext, nextNumber, type RetryOptions } from "./attempt.ts";
@@ -36,7 +36,7 @@ export function planRetry(
   const chosen = retrySet(plan, jobs, { ...(selector && { selector }), restartSuccessful, changed, values });
   if (!chosen.ok) return chosen;
   const { set } = chosen;
-  const unapproved = outdatedApprovals(plan, jobs, changed);
+  const unapproved = [...outdatedApprovals(plan, jobs, changed), ...approvalsWithoutCommit(plan, jobs, values)];
   return {
     ok: true,
     attempt: planAttempt({ ...family, run, plan, jobs, set, changedInputs: changed, unapproved, values, options }),

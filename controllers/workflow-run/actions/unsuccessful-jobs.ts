@@ -1,6 +1,8 @@
 /** Finds the reopened jobs that may keep part of their work. */
+import { sourceJobId } from "#api/git-source.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
+import { usesCommit } from "#workflows/input-use.ts";
 import { instanceKey } from "#workflows/matrix.ts";
 import type { JobPlan } from "#workflows/plan.ts";
 import { isNowExcluded } from "#workflows/retry-conditions.ts";
@@ -18,14 +20,19 @@ interface UnsuccessfulJob {
   readonly facts: Omit<PartialJob, "hasChangedInputs">;
 }
 
+/** The job that fetches the Git source is not in `needs`, but the jobs that read or approve its commit depend on it. */
+const dependsOnNewCommit = (job: JobPlan, { plan, set, unapproved }: AttemptContext): boolean =>
+  plan.source?.fetch !== undefined && set.has(sourceJobId) && (usesCommit(plan, job) || unapproved.includes(job.id));
+
 /** Yields the jobs and instances in the retry set that did not succeed and will start again. */
 export function* unsuccessfulJobs(context: AttemptContext): Generator<UnsuccessfulJob> {
   const { plan, jobs, set, values } = context;
   for (const [name, rerun] of set) {
     const job = plan.jobs.get(name);
     if (job === undefined) continue;
-    const reopenedNeed = [...job.needs, ...job.ancestors].find((need) => set.has(need));
-    if (reopenedNeed === undefined && isNowExcluded(job, jobs, values)) continue;
+    const reopenedAncestor = [...job.needs, ...job.ancestors].find((need) => set.has(need));
+    if (reopenedAncestor === undefined && isNowExcluded(job, jobs, values)) continue;
+    const reopenedNeed = reopenedAncestor ?? (dependsOnNewCommit(job, context) ? sourceJobId : undefined);
     const isWholeMatrixReopened = job.strategy !== undefined && rerun === "all";
     const cleanup = {
       undoneBy: undoneBy(name, context),

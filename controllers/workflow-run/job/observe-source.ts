@@ -4,10 +4,10 @@ import { maxGitSources, sourceJobId } from "#api/git-source.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { notSucceeded } from "#machines/lib/text.ts";
 import { evaluateGit, fetchedFor } from "#workflows/git/fetched.ts";
+import { requiresCommit } from "#workflows/git/requires-commit.ts";
 import { fetchOf } from "#workflows/plan.ts";
-import { receivesSource } from "#workflows/source.ts";
 import { memberOf } from "#workflows/values.ts";
-import { decidedSources, fetchResult, providesSource } from "../run/git-sources.ts";
+import { decidedSources, fetchResult, providesSource, whyCommitIsRejected } from "../run/git-sources.ts";
 import type { JobContext } from "./context.ts";
 
 /** Jobs without files wait too, so that `run.commit` has one value, and called Workflows can share the source. */
@@ -17,11 +17,11 @@ export function isSourcePending(context: JobContext): boolean {
   return whyUnavailable(context) === undefined;
 }
 
-/** A job that needs the files fails as if it had a failed checkout step, so the author's conditions see a failure. */
+/** A job that needs the source fails as if it had a failed checkout step, so the author's conditions see a failure. */
 export function sourceError(context: JobContext) {
   const { plan, job, gitArtifact } = context;
   if (plan.source?.fetch === undefined || gitArtifact !== undefined) return undefined;
-  const message = receivesSource(plan, job)
+  const message = requiresCommit(plan, job)
     ? `the source is not available: ${whyUnavailable(context)}`
     : whyCannotFetch(context);
   return message === undefined ? undefined : { reason: "SourceFailed" as const, message };
@@ -50,7 +50,10 @@ function whyUnavailable(context: JobContext): string | undefined {
   if (!providesSource(job)) return notSucceeded(`job ${sourceJobId}`, job);
   const decided = decidedSources(context);
   if (fetchedFor(decided, plan.source?.fetch, values) !== undefined) return undefined;
-  if (fetchResult(job) === undefined) return `job ${sourceJobId} has no valid result; start a new run`;
+  const result = fetchResult(job);
+  if (result === undefined) return `job ${sourceJobId} has no valid result; retry the run`;
+  const conflict = whyCommitIsRejected(context, plan.source?.fetch, result.commit);
+  if (conflict !== undefined) return `${conflict}; retry the run`;
   return decided.length < maxGitSources
     ? undefined
     : `a run can use at most ${maxGitSources} different Git sources; split the workflow`;

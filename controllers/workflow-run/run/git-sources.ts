@@ -7,8 +7,8 @@ import { gitSourceArtifact, maxGitSources, sourceJobId } from "#api/git-source.t
 import type { FetchedSource } from "#api/kinds/git-source.ts";
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { jsonEqual } from "#util/json.ts";
-import { evaluateGit, findFetched, type GitStatus } from "#workflows/git/fetched.ts";
-import { callOf, type WorkflowPlan } from "#workflows/plan.ts";
+import { commitConflict, evaluateGit, findFetched, type GitStatus } from "#workflows/git/fetched.ts";
+import { callOf, type FetchWork, type WorkflowPlan } from "#workflows/plan.ts";
 import { memberOf } from "#workflows/values.ts";
 import { type RunContext, valuesOf } from "./context.ts";
 
@@ -52,6 +52,16 @@ export function fetchResult(job: JobStatus | undefined): Omit<FetchedSource, "gi
   return artifact && /^[0-9a-f]{40,64}$/.test(commit) ? { commit, artifact } : undefined;
 }
 
+/** Explains why the top-level run does not accept the commit that this run has fetched. */
+export function whyCommitIsRejected(
+  context: RunContext,
+  fetch: FetchWork | undefined,
+  commit: string,
+): string | undefined {
+  const declared = fetch && evaluateGit(fetch, valuesOf(context));
+  return declared?.ok ? commitConflict(decidedSources(context), { git: declared.git, commit }) : undefined;
+}
+
 function resultOf(job: JobStatus | undefined, git: FetchedSource["git"]): FetchedSource[] {
   const result = fetchResult(job);
   return result ? [{ git, ...result }] : [];
@@ -62,7 +72,10 @@ function withNewSources(
   offered: readonly FetchedSource[],
 ): FetchedSource[] {
   const all = [...(known ?? [])];
-  for (const source of offered) if (all.length < maxGitSources && !findFetched(all, source.git)) all.push(source);
+  for (const source of offered) {
+    const isNew = findFetched(all, source.git) === undefined;
+    if (isNew && all.length < maxGitSources && commitConflict(all, source) === undefined) all.push(source);
+  }
   return all;
 }
 

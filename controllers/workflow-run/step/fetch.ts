@@ -1,8 +1,10 @@
-import { evaluateGit } from "#workflows/git/fetched.ts";
+import type { Run } from "#api/kinds/run.ts";
+import { evaluateGit, resolvedCommit } from "#workflows/git/fetched.ts";
 import type { FetchWork } from "#workflows/plan.ts";
-import { decidedSources } from "../run/git-sources.ts";
+import type { JobContext } from "../job/context.ts";
+import { decidedSources, whyCommitIsRejected } from "../run/git-sources.ts";
 import type { StepContext } from "./context.ts";
-import type { BuiltSpec, StepRunner } from "./runner.ts";
+import type { BuiltSpec, StepReport, StepRunner } from "./runner.ts";
 
 /** The step that fetches a Git source. Only its Run names the credentials, and that Run executes no program. */
 export const fetchRunner: StepRunner = {
@@ -10,19 +12,24 @@ export const fetchRunner: StepRunner = {
   startsServices: () => false,
   services: () => [],
   title: () => undefined,
-  report: (_context, _work, { status }) => ({ outputs: status?.outputs ?? {} }),
+  report,
 };
+
+/** A parallel fetch may have resolved the ref differently. The job's next attempt then asks for that commit. */
+function report(context: JobContext, work: FetchWork, { status }: Run): StepReport {
+  const outputs = status?.outputs ?? {};
+  if (outputs.commit === undefined) return { outputs };
+  return { outputs, sourceError: whyCommitIsRejected(context, work, outputs.commit) };
+}
 
 function runSpec(context: StepContext, work: FetchWork): BuiltSpec {
   const declared = evaluateGit(work, context.values);
   if (!declared.ok) return { ...declared, reason: "ExpressionFailed" };
   const { directory, "runs-on": _, ...source } = declared.git;
   // Another Workflow of the run may have resolved the same ref for a different directory or Runtime.
-  const resolved = decidedSources(context).find(
-    ({ git }) => git.repoURL === source.repoURL && git.commitSHA === source.commitSHA,
-  );
+  const resolved = resolvedCommit(decidedSources(context), declared.git);
   const spec = {
-    source: resolved ? { ...source, commitSHA: resolved.commit } : source,
+    source: resolved ? { ...source, commitSHA: resolved } : source,
     mode: { task: { storeSource: directory === undefined ? {} : { directory } } },
   };
   return { ok: true, spec };

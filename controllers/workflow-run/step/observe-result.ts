@@ -11,6 +11,7 @@ import { workspaceOf } from "../job/workspace.ts";
 import { ifOwned } from "../run/context.ts";
 import { type Budget, bytesOf, outputsFit, shortMessage } from "../status/budget.ts";
 import { continuesOnError, type StepContext } from "./context.ts";
+import type { StepReport } from "./runner.ts";
 import { stepRunners } from "./runners.ts";
 import { messageOf } from "./waiting.ts";
 
@@ -21,7 +22,9 @@ export function observeResult(context: StepContext, run: Run): RunResult | undef
   const { step, now } = context;
   const { metadata, status } = run;
   if (status === undefined || !isTerminal(status.phase)) return undefined;
-  const report = stepRunners[step.work.kind]?.report(context, step.work, run) ?? { outputs: status.outputs ?? {} };
+  const report: StepReport = stepRunners[step.work.kind]?.report(context, step.work, run) ?? {
+    outputs: status.outputs ?? {},
+  };
   if (status.phase === "Succeeded" && report.skipped) return { type: "CHILD_SKIPPED", message: whySkipped(step), now };
   const { warnings = [] } = report;
   const hasWarnings = warnings.length > 0 && budgetOf(context).fits(bytesOf(warnings));
@@ -48,6 +51,7 @@ export function observeResult(context: StepContext, run: Run): RunResult | undef
     const reason = (status.reason ?? "AttemptLost") as FailureReason;
     return failed(reason, detailsOf(budget, run, report.error ?? message, outputs));
   }
+  if (report.sourceError !== undefined) return failed("SourceFailed", { message: budget.clip(report.sourceError) });
   if (!budget.fits(bytesOf([outputs, status.artifactRefs]))) {
     const message = `the outputs and artifacts of Run ${metadata.name} would exceed the size limit of the WorkflowRun's status`;
     return failed("OutputsTooLarge", { message });

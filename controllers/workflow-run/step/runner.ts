@@ -8,7 +8,11 @@ import type { StepContext } from "./context.ts";
 
 export type BuiltSpec = { readonly ok: true; readonly spec: StepRunSpec } | Extract<ChildRunResult, { ok: false }>;
 
-export type StepReport = StepResult & { readonly outputs: Readonly<Record<string, string>> };
+export type StepReport = StepResult & {
+  readonly outputs: Readonly<Record<string, string>>;
+  /** Explains why the source that the Run has stored cannot be used. */
+  readonly sourceError?: string | undefined;
+};
 
 /** A service of a job that has a dedicated Pod. */
 export interface JobService {

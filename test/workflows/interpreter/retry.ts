@@ -64,9 +64,10 @@ export function applyRetry(
   );
   if (!isFetchUnfinished(old) && !usesChange(workflow.source?.git)) Object.assign(next.git, old.git);
   const recomputed = ids.filter((id) => usesChange(specOf(id).strategy));
+  const withoutSource = ids.filter((id) => lacksSource(old, specOf(id)));
   const gated = ids.filter((id) => {
     if (neverRan(resultOf(id)) || !hasGate(program, specOf(id))) return false;
-    const causes = [...changed, ...recomputed.filter((other) => other !== id)];
+    const causes = [...changed, ...[...recomputed, ...withoutSource].filter((other) => other !== id)];
     return [...causes, ...dependentsOf(causes)].some((affected) => dependenciesOf(workflow, affected).includes(id));
   });
 
@@ -92,7 +93,7 @@ export function applyRetry(
   const cleansUp = (id: string) => resultOf(id).ranForStop || isCleanupJob(current, specOf(id));
   const cleanup = candidates.filter((id) => isNewlyWanted(id) || (cleansUp(id) && !hasFinishedUndoing(id)));
   /** The jobs that run again as a whole because of cleanup. Each round can find undone jobs that the last round's jobs need. */
-  const forCleanup = [...cleanup, ...ids.filter((id) => lacksSource(old, specOf(id)))];
+  const forCleanup = [...cleanup, ...withoutSource];
   for (const _round of ids) {
     const causes = [...requested, ...gated, ...forCleanup];
     forCleanup.push(...undoneAndNeeded(current, [...causes, ...dependentsOf(causes)], applied));
@@ -134,6 +135,7 @@ export function applyRetry(
     if (!dependents.includes(id) && !isWanted(id)) continue;
     const isStale =
       changedInputs.length > 0 ||
+      gated.includes(id) ||
       isUndone(old, id) ||
       dependents.includes(id) ||
       (forCleanup.includes(id) && "strategy" in specOf(id));
