@@ -65,7 +65,8 @@ function pipPlan(from: string, args: readonly string[], directory: string): Inst
     from,
     name: "pip",
     tool: runPip,
-    args: [...install, "--disable-pip-version-check", "--progress-bar=off", ...args],
+    // pip would print an error about packages of the image that the project does not use.
+    args: [...install, "--disable-pip-version-check", "--progress-bar=off", "--no-warn-conflicts", ...args],
     write: {},
     withoutTool,
   };
