@@ -3,6 +3,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import type { KubeObject, ObjectMeta } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
+import { secrets } from "#kube/builtin.ts";
 import { jsonBytes } from "#util/json.ts";
 import { type Definition, isWorkflow } from "./definition.ts";
 import { withPauses } from "./pauses.ts";
@@ -11,21 +12,38 @@ import { withPauses } from "./pauses.ts";
 const maxAnnotationBytes = 256 * 1024;
 
 /** A file that was exported from a cluster has kubectl's record of an earlier version. */
-export function withoutLastApplied(object: Definition["object"]): Definition["object"] {
+function withoutLastApplied(object: Definition["object"]): Definition["object"] {
   const { [annotations.lastApplied]: record, ...others } = object.metadata.annotations ?? {};
   return record === undefined ? object : { ...object, metadata: { ...object.metadata, annotations: others } };
+}
+
+/** A deployment starts kubectl's record, except for a Secret, whose values do not belong in its metadata. */
+const startsRecord = ({ resource, object }: Definition): boolean =>
+  resource.kind !== secrets.kind && object.metadata.annotations?.[annotations.deployed] !== undefined;
+
+/** Adds kubectl's record of the content to annotations, if it fits. */
+function withRecord(others: Readonly<Record<string, string>>, content: object): Record<string, string> {
+  const recorded = { ...others, [annotations.lastApplied]: JSON.stringify(content) };
+  return jsonBytes(recorded) <= maxAnnotationBytes ? recorded : others;
+}
+
+/** Builds the first version of an object. */
+export function firstVersion(definition: Definition): Definition["object"] {
+  const content = withoutLastApplied(definition.object);
+  if (!startsRecord(definition)) return content;
+  const { metadata } = content;
+  return { ...content, metadata: { ...metadata, annotations: withRecord(metadata.annotations ?? {}, content) } };
 }
 
 /**
  * Keeps the finalizers, the owners, and the labels and annotations that the file does not set, because other clients
  * write those. Updates kubectl's record, because the next `kubectl apply` removes only the fields that are in it.
  */
-function mergedMetadata({ object }: Definition, { metadata }: KubeObject): ObjectMeta {
-  const content = withoutLastApplied(object);
+function mergedMetadata(definition: Definition, { metadata }: KubeObject): ObjectMeta {
+  const content = withoutLastApplied(definition.object);
   const { labels, annotations: given } = content.metadata;
   const { [annotations.lastApplied]: record, ...others } = { ...metadata.annotations, ...given };
-  const recorded = { ...others, [annotations.lastApplied]: JSON.stringify(content) };
-  const merged = record !== undefined && jsonBytes(recorded) <= maxAnnotationBytes ? recorded : others;
+  const merged = record !== undefined || startsRecord(definition) ? withRecord(others, content) : others;
   return {
     ...metadata,
     ...(labels && { labels: { ...metadata.labels, ...labels } }),

@@ -7,7 +7,7 @@ import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, isForbidden, isNotFound } from "#kube/transport.ts";
 import { withPlaceholderSource } from "#workflows/source.ts";
 import { type Definition, isWorkflow } from "./definition.ts";
-import { mergePatch, replacement, withoutLastApplied } from "./replacement.ts";
+import { firstVersion, mergePatch, replacement } from "./replacement.ts";
 
 /**
  * Kinds that are patched, because the server fills in fields that cannot be removed. All other kinds are replaced, so a
@@ -57,7 +57,7 @@ export async function createIfMissing(definition: Definition, client: Client): P
   // Reading first needs neither permission to create the object nor free quota.
   if ((await readStored(definition, client)) !== undefined) return undefined;
   try {
-    return await client.of(definition.resource).create(withoutLastApplied(definition.object), strict);
+    return await client.of(definition.resource).create(firstVersion(definition), strict);
   } catch (error) {
     if (isAlreadyExists(error)) return undefined;
     throw error;

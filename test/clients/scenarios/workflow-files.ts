@@ -1,4 +1,5 @@
 import { expect } from "vitest";
+import { annotations } from "#api/labels.ts";
 import { workflows } from "#sdk/index.ts";
 import type { ScenarioContext, Scenarios } from "../scenario.ts";
 
@@ -62,6 +63,10 @@ export const scenarios: Scenarios = {
     if (usesGateway) return expect(deploy("")).rejects.toMatchObject({ name: "NoClusterError" });
     await expect(deploy("timeuot: 1s")).rejects.toMatchObject({ code: 400 });
     expect(await deploy("")).toEqual({ [`Action/${name}`]: "created", [`Workflow/${name}`]: "created" });
+    // Without this record, `kubectl apply` could not replace the source or remove a job.
+    const { metadata, spec } = await admin.of(workflows).get({ name, namespace: admin.namespace });
+    expect(JSON.parse(metadata.annotations?.[annotations.lastApplied] ?? "").spec.source).toEqual(spec.source);
+    expect(Object.values(await deploy(""))).toEqual(["unchanged", "unchanged"]);
     expect(await client.runWorkflow(name)).toMatchObject({ succeeded: true });
 
     const at = (hour: number, suspend?: boolean) => ({ cron: `0 ${hour} 29 2 *`, suspend });

@@ -27,7 +27,7 @@ from .definitions import (
     read_definitions,
 )
 from .errors import NoClusterError, StatusError
-from .replacement import as_deployed, replacement
+from .replacement import as_deployed, first_version, replacement
 from .requests import Request, json_request, resource_path
 from .workflows import new_workflow_run
 
@@ -133,7 +133,7 @@ async def _create(api: AsyncApi, definition: Object, params: Mapping[str, str]) 
 
 
 async def _create_or_replace(api: AsyncApi, definition: Object, params: Mapping[str, str]) -> str:
-    if not await _exists(api, definition) and await _create(api, definition, params):
+    if not await _exists(api, definition) and await _create(api, first_version(definition), params):
         return "created"
     for _ in range(MAX_TRIES - 1):
         try:

@@ -16,18 +16,30 @@ def as_deployed(definition: Object) -> Object:
     return {**definition, "metadata": {**definition["metadata"], "annotations": annotations}}
 
 
+def first_version(definition: Object) -> Object:
+    """Builds the object that a first deployment creates."""
+    return {**definition, "metadata": _with_record(definition["metadata"], definition)}
+
+
+def _with_record(metadata: Object, definition: Object) -> Object:
+    """Adds kubectl's record if it fits, because the next `kubectl apply` removes only the fields that are in it."""
+    annotations = dict(mapping(metadata.get("annotations")))
+    # The values of a Secret do not belong in its metadata.
+    if definition["kind"] == "Secret" and LAST_APPLIED not in annotations:
+        return metadata
+    annotations[LAST_APPLIED] = json.dumps(definition, sort_keys=True)
+    if len(json.dumps(annotations)) > MAX_ANNOTATION_BYTES:
+        del annotations[LAST_APPLIED]
+    return {**metadata, "annotations": annotations}
+
+
 def replacement(definition: Object, existing: Object) -> Object:
     """Keeps the metadata that other clients write, a Workflow's pauses, and the replicas of a scaled Runtime."""
     metadata = dict(existing["metadata"])
     for field in ("labels", "annotations"):
         if given := mapping(definition["metadata"].get(field)):
             metadata[field] = {**metadata.get(field, {}), **given}
-    # The next `kubectl apply` removes only the fields that are in its record.
-    if LAST_APPLIED in metadata.get("annotations", {}):
-        metadata["annotations"] = {**metadata["annotations"], LAST_APPLIED: json.dumps(definition, sort_keys=True)}
-        if len(json.dumps(metadata["annotations"])) > MAX_ANNOTATION_BYTES:
-            del metadata["annotations"][LAST_APPLIED]
-    updated = {**definition, "metadata": metadata}
+    updated = {**definition, "metadata": _with_record(metadata, definition)}
     spec = mapping(definition.get("spec"))
     if definition["kind"] == "Workflow":
         updated["spec"] = _with_pauses(spec, existing["spec"])

@@ -28,7 +28,7 @@ from .definitions import (
     read_definitions,
 )
 from .errors import NoClusterError, StatusError
-from .replacement import as_deployed, replacement
+from .replacement import as_deployed, first_version, replacement
 from .requests import Request, json_request, resource_path
 from .workflows import new_workflow_run
 
@@ -134,7 +134,7 @@ def _create(api: Api, definition: Object, params: Mapping[str, str]) -> bool:
 
 
 def _create_or_replace(api: Api, definition: Object, params: Mapping[str, str]) -> str:
-    if not _exists(api, definition) and _create(api, definition, params):
+    if not _exists(api, definition) and _create(api, first_version(definition), params):
         return "created"
     for _ in range(MAX_TRIES - 1):
         try:
