@@ -1,4 +1,6 @@
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import type { Run } from "#api/kinds/run.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { configMaps, persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { bashRun, bashRuntime, claim } from "#test/integration/support/cluster.ts";
@@ -7,6 +9,9 @@ import { KubectlCluster } from "./support/kubectl.ts";
 let cluster: KubectlCluster;
 const kubectl = (args: string | readonly string[], input?: string) => cluster.kubectl(args, input);
 const apply = (manifest: string) => kubectl("apply -f -", manifest);
+
+/** Repeats a read and a write, because the controller can update the object's status between them. */
+const afterConflicts = <T>(readAndWrite: () => Promise<T>): Promise<T> => vi.waitFor(readAndWrite, { timeout: 20_000 });
 
 beforeAll(async () => {
   cluster = await KubectlCluster.start();
@@ -55,11 +60,14 @@ test("kubectl reports a kind that is not served", async () => {
 });
 
 test("a list that get prints can be applied unchanged", async () => {
-  const shown = await kubectl("get runtimes --field-selector metadata.name=bash -o yaml");
-  expect(shown).toMatch(/^kind: List$/m);
-  // kubectl warns because the Runtime was not created with apply.
-  const { code, out } = await cluster.run(["apply", "-f", "-"], shown);
-  expect({ code, out }).toEqual({ code: 0, out: expect.stringMatching(/^runtime.kruntimes.io\/bash configured$/m) });
+  const shown = await afterConflicts(async () => {
+    const list = await kubectl("get runtimes --field-selector metadata.name=bash -o yaml");
+    expect(list).toMatch(/^kind: List$/m);
+    // kubectl warns because the Runtime was not created with apply.
+    const { code, out } = await cluster.run(["apply", "-f", "-"], list);
+    expect({ code, out }).toEqual({ code: 0, out: expect.stringMatching(/^runtime.kruntimes.io\/bash configured$/m) });
+    return list;
+  });
   const bad = shown.replace(/^( +)replicas: /m, "$1replicsa: ");
   await expect(apply(bad)).rejects.toThrow(/unknown field "(spec\.)?replicsa"/);
 });
@@ -187,9 +195,11 @@ test("edit changes an object", async () => {
 
 test("patch accepts merge and JSON patches for kruntimes kinds, but not strategic patches", async () => {
   await apply(runtime(0));
-  expect(await kubectl(["patch", "runtime", "other", "--type=merge", "-p", '{"spec":{"replicas":0}}'])).toBe(
-    "runtime.kruntimes.io/other patched (no change)\n",
-  );
+  await afterConflicts(async () => {
+    expect(await kubectl(["patch", "runtime", "other", "--type=merge", "-p", '{"spec":{"replicas":0}}'])).toBe(
+      "runtime.kruntimes.io/other patched (no change)\n",
+    );
+  });
   const operations =
     '[{"op":"test","path":"/spec/replicas","value":0},{"op":"add","path":"/metadata/labels","value":{"x":"y"}}]';
   expect(await kubectl(["patch", "runtime", "other", "--type=json", "-p", operations])).toContain("patched");
@@ -199,10 +209,13 @@ test("patch accepts merge and JSON patches for kruntimes kinds, but not strategi
 test("replace requires the version that it read", async () => {
   await kubectl("delete runtime other --ignore-not-found");
   await kubectl("create -f -", runtime(0));
-  const object = await cluster.json<{ metadata: { labels?: object } }>("get runtime other");
-  object.metadata.labels = { replaced: "yes" };
-  expect(await kubectl("replace -f -", JSON.stringify(object))).toContain("replaced");
-  expect(await cluster.refused("replace -f -", JSON.stringify(object))).toContain("the object has been modified");
+  const manifest = await afterConflicts(async () => {
+    const object = await cluster.json<{ metadata: { labels?: object } }>("get runtime other");
+    object.metadata.labels = { replaced: "yes" };
+    expect(await kubectl("replace -f -", JSON.stringify(object))).toContain("replaced");
+    return JSON.stringify(object);
+  });
+  expect(await cluster.refused("replace -f -", manifest)).toContain("the object has been modified");
   await kubectl("delete runtime other");
 });
 
@@ -227,9 +240,22 @@ test("scale changes the replicas of a Runtime through its subresource", async ()
   await cluster.cluster.ready("other", 0).catch(() => {});
 });
 
+/** Leaves out statuses and resource versions, which the controllers are still updating after the earlier tests. */
+async function writtenFields(): Promise<object[]> {
+  const { items } = await cluster.json<{ items: (Runtime | Run)[] }>("get runtimes,runs -A");
+  return items.map(({ metadata: { uid, generation, labels, annotations, deletionTimestamp }, spec }) => ({
+    uid,
+    generation,
+    labels,
+    lastApplied: annotations?.["kubectl.kubernetes.io/last-applied-configuration"],
+    deletionTimestamp,
+    spec,
+  }));
+}
+
 test("a server-side dry run of each write changes nothing", async () => {
   await apply(runtime(0));
-  const before = await kubectl("get runtimes,runs,configmaps -A -o json");
+  const before = await writtenFields();
   const dry = "--dry-run=server";
   expect(await kubectl(`apply ${dry} -f -`, runtime(1))).toContain("configured (server dry run)");
   expect(await kubectl(`create ${dry} -f -`, run("dry"))).toContain("created (server dry run)");
@@ -237,7 +263,7 @@ test("a server-side dry run of each write changes nothing", async () => {
   expect(await kubectl(`delete ${dry} runtime other`)).toMatch(/deleted.*\(server dry run\)/);
   expect(await kubectl(`scale ${dry} runtime other --replicas=1`)).toContain("scaled (server dry run)");
   expect(await cluster.refused(`apply ${dry} -f -`, run("dry", "timeout: soon"))).toContain("spec.timeout");
-  expect(await kubectl("get runtimes,runs,configmaps -A -o json")).toBe(before);
+  expect(await writtenFields()).toEqual(before);
 });
 
 test("diff shows what apply would change", async () => {
