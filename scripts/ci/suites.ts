@@ -71,7 +71,13 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "workflows/webhook-trigger.ts",
     "docs/tasks/{alert-runbook,gitea-build}.md",
   ],
-  archive: [...long("archive"), "{controllers,extension-api,lib}/archive/**", "controllers/workflow-restore/**"],
+  archive: [
+    ...long("archive"),
+    "{controllers,extension-api,lib}/archive/**",
+    "controllers/workflow-restore/**",
+    "{examples/revenue,runtime/agent/packages}/**",
+    "docs/tasks/python-project.md",
+  ],
   upgrade: [...long("upgrade"), ...agentProtocol, "{crds,machines,lib/stores,controllers/runtime-pool}/**"],
   install: [
     ...long("install"),

@@ -106,8 +106,8 @@ const entries = await readdir(folder, { withFileTypes: true });
 // These examples use servers on this machine, which the Pods of an external cluster may not be able to reach.
 const needsServer = ["private-repository", "s3-artifacts"];
 const names = entries
-  // test/extended/cluster/archive-sensors.test.ts runs this example.
-  .filter(({ name }) => name !== "sensors")
+  // The extended suite `archive` runs these examples.
+  .filter(({ name }) => name !== "sensors" && name !== "revenue")
   .filter((entry) => entry.isDirectory() && (ownCluster || !needsServer.includes(entry.name)))
   .map(({ name }) => name);
 

@@ -3,19 +3,12 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "vitest";
 import { secrets } from "#kube/builtin.ts";
-import { turnOffArchive } from "#test/cluster/archive.ts";
+import { turnOnArchive } from "#test/cluster/archive.ts";
 import { KrtUser } from "#test/cluster/krt.ts";
-import {
-  bashRuntime,
-  installPlatform,
-  platformNamespace,
-  platformValues,
-  readyRuntime,
-} from "#test/cluster/platform.ts";
-import { adminClient, apply, kubectl, nodeAddress, testNamespace } from "#test/cluster/support.ts";
+import { bashRuntime, readyRuntime } from "#test/cluster/platform.ts";
+import { adminClient, apply, nodeAddress, testNamespace } from "#test/cluster/support.ts";
 import { readAll, tokenWith } from "#test/cluster/users.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
-import { startPostgres } from "#test/support/postgres.ts";
 import { bucketSecret, bucketStore, startVersitygw } from "#test/support/s3/versitygw.ts";
 import { followSensorsExample, sensorsManifest } from "#test/support/sensors-example.ts";
 
@@ -25,19 +18,8 @@ test.runIf(ownCluster)(
   async () => {
     await using stack = new AsyncDisposableStack();
     const client = adminClient();
-    const postgres = stack.use(await startPostgres(await nodeAddress()));
     const bucket = stack.use(await startVersitygw(await nodeAddress()));
-    const platform = { name: platformNamespace, labels: { "kruntimes.io/test": "true" } };
-    await apply([{ apiVersion: "v1", kind: "Namespace", metadata: platform }]);
-    const metadata = { name: "archive", namespace: platformNamespace };
-    const secret = { apiVersion: "v1", kind: "Secret", metadata, stringData: { uri: postgres.url } };
-    await apply([secret]);
-    stack.defer(() => client.of(secrets).delete(metadata));
-    stack.defer(turnOffArchive);
-    const { controller }: { controller?: object } = await platformValues();
-    const values = { archive: { secretName: "archive" }, controller: { ...controller, artifactSweepInterval: "10s" } };
-    await installPlatform(values, { timeout: "6m" });
-    await kubectl(["wait", "apiservice", "v1alpha1.archive.kruntimes.io", "--for=condition=Available"]);
+    await turnOnArchive(stack);
 
     const { name: namespace } = stack.use(await testNamespace("sensors"));
     await client.of(secrets).create(bucketSecret(namespace));

@@ -83,7 +83,7 @@ test("task page e2b-program", async () => {
   );
 }, 600_000);
 
-test.each(["process-files", "batch-workflow"])("task page %s", { timeout: 300_000 }, async (name) => {
+test.each(["process-files", "batch-workflow", "python-project"])("task page %s", { timeout: 300_000 }, async (name) => {
   await using shell = await openShell();
   await shell.follow(await readTaskPage(name));
 });
@@ -134,7 +134,7 @@ test("every task page is tested here or on Kubernetes", async () => {
   ];
   const onKubernetes = ["alert-runbook", "gitea-build", "install", "kind", "own-image", "s3-artifacts"];
   const pages = await readdir(join(root, "docs/tasks"));
-  const onBoth = ["nightly-job", "process-files", "batch-workflow"];
+  const onBoth = ["nightly-job", "python-project", "process-files", "batch-workflow"];
   expect(pages.sort()).toEqual([...here, ...onKubernetes, ...onBoth].map((name) => `${name}.md`).sort());
 });
 

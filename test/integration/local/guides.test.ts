@@ -100,7 +100,7 @@ async function editedExample(name: string, file: string, edit: (text: string) =>
 const forClusters = ["workspace-permissions", "session", "function"];
 
 /** Examples with several commands, which test/support/NAME-example.ts performs. */
-const withScenarios = ["sensors"];
+const withScenarios = ["revenue", "sensors"];
 
 test.each(Object.entries(examples))("example %s", async (name, texts) => {
   await using server = name === "private-repository" ? await startGitServer(exampleRepository) : undefined;
