@@ -20,6 +20,7 @@ const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   functions: () => import("./functions.ts"),
   interpreter: () => import("./interpreter.ts"),
   jobs: () => import("./jobs.ts"),
+  project: () => import("./project.ts"),
   scale: () => import("./scale.ts"),
   scheduler: () => import("./scheduler.ts"),
   snapshots: () => import("./snapshots.ts"),
