@@ -76,11 +76,6 @@ async function run(name: string | undefined, flags: Flags, cluster: ClusterConte
     });
   }
   if (name !== undefined) return follow([await start(name, flags, cluster)], flags, cluster);
-  if (flags.name !== undefined) {
-    throw new CliError("--name cannot be combined with --filename", {
-      advice: "To set the name of the run, define a WorkflowRun in the file.",
-    });
-  }
   return follow(await startFiles(paths ?? [], flags, cluster), flags, cluster);
 }
 
@@ -166,7 +161,7 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
   const hasGithub = manifests.some(({ defaultContext }) => defaultContext !== undefined);
   const send = hasGithub ? (await import("../github/submit.ts")).submitGithub : submit;
   const { readSources } = await import("../manifests/sources.ts");
-  const created = await send(withLabels(plan, flags), {
+  const created = await send(withName(withLabels(plan, flags), flags), {
     client,
     sources: await readSources(plan.definitions, env),
     note: (text) => env.err.write(`${text}\n`),
@@ -183,6 +178,19 @@ function deployCommand(paths: readonly string[], { kubeconfig, context, namespac
     value === undefined ? [] : [`--${flag}`, value],
   );
   return `${krt} workflow deploy ${[...files, ...target].map(shellWord).join(" ")}`;
+}
+
+function withName(plan: Plan, { name }: Flags): Plan {
+  const [execution, ...others] = plan.executions;
+  if (name === undefined || execution?.kind !== "WorkflowRun") return plan;
+  if (others.length > 0) {
+    throw new CliError(`--name requires a single run, but the files start ${plan.executions.length} runs`, {
+      advice: "Select one Workflow with --workflow, or remove --name.",
+    });
+  }
+  const { generateName: _, ...metadata } = execution.object.metadata;
+  const object = { ...execution.object, metadata: { ...metadata, name } };
+  return { ...plan, executions: [{ ...execution, object }] };
 }
 
 function withLabels(plan: Plan, { label }: Flags): Plan {

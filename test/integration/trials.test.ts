@@ -64,6 +64,15 @@ test("running a file stores an unmanaged Workflow, reports its triggers and keep
   expect((await cluster.get(workflowRuns, second.out)).spec.trial).toBeUndefined();
 });
 
+test("--name names the run of a file, unless the file starts several runs", async () => {
+  const one = workflow("named", running("true"));
+  expect((await succeeds(`run -f ${await fileOf(one)} --trial --name first-try`)).out).toBe("first-try");
+  const two = await fileOf(one, workflow("another", running("true")));
+  expect((await krt(`run -f ${two} --name both`)).err).toContain("the files start 2 runs");
+  expect((await krt(`run -f ${await fileOf(one)} --name first-try`)).err).toContain("already exists");
+  await expect(cluster.get(workflows, "named")).rejects.toMatchObject(missing);
+});
+
 test("a draft of a deployed Workflow runs as a trial, which changes no object and no result", async () => {
   const deployed = await fileOf(settings("nightly", "deployed"), workflow("nightly", yearly("echo deployed")));
   await succeeds(`deploy -f ${deployed}`);
