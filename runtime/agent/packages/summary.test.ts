@@ -77,6 +77,8 @@ test.each<[Tree, string | undefined]>([
   [{ "pyproject.toml": `${project}dependencies = ["a"]` }, "a"],
   [{ "pyproject.toml": `${project}dependencies = ["a", "b"]\n[tool.uv.sources]\nb = {path = "b"}` }, "a"],
   [{ "pyproject.toml": `${project}dependencies = ["a"]`, "uv.lock": "" }, undefined],
+  [{ "requirements.txt": "-e .[dev]\nb==1", "pyproject.toml": `${project}dependencies = ["a", "b"]` }, "a"],
+  [{ "requirements.txt": "./lib", "lib/pyproject.toml": `${project}dependencies = ["a", "b==1"]` }, "a"],
 ])("the unpinned requirements of %j are %s", async (tree, names) => {
   expect((await summaryOf(tree)).warning?.match(/set for (.*), so/)?.[1]).toBe(names);
 });

@@ -35,15 +35,20 @@ function isPinned(requirement: string): boolean {
   return git ? commitOrTag.test(git[1] ?? "") : /^[^;]*(@|== *[\w.+!-]+($|[\s;,)]))/.test(requirement);
 }
 
+const dependenciesOf = (pyproject: unknown): string[] =>
+  listOf(at(pyproject, "project", "dependencies")).filter((one) => typeof one === "string");
+
 function unpinnedPackages(project: Project): string[] {
   if (project.texts.has("requirements.txt")) {
-    const { named, constraints } = readRequirements(project);
-    const pinned = new Set([...named, ...constraints].filter(isPinned).map(packageName));
-    return named.map(packageName).filter((name) => !pinned.has(name));
+    const { named, constraints, editable, paths } = readRequirements(project);
+    const ofLocalProjects = [...editable, ...paths].flatMap((path) => dependenciesOf(pyprojectOf(project, path)));
+    const required = [...named, ...ofLocalProjects];
+    const pinned = new Set([...required, ...constraints].filter(isPinned).map(packageName));
+    return required.map(packageName).filter((name) => !pinned.has(name));
   }
   if (dependencyFiles.python.some((name) => name.includes("lock") && project.texts.has(name))) return [];
   const pyproject = pyprojectOf(project);
-  const standard = listOf(at(pyproject, "project", "dependencies")).filter((one) => typeof one === "string");
+  const standard = dependenciesOf(pyproject);
   const table = at(pyproject, "tool", "poetry", "dependencies") ?? {};
   const poetry = Object.entries(table)
     .filter(([name]) => name !== "python")
