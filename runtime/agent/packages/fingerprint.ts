@@ -15,8 +15,8 @@ const ownEntry = /^source = \{ (editable|virtual) = "\." \}/gm;
 /** Poetry and PDM list the files of an index in this form. */
 const hashedFile = /\{file = "[^"/]*", hash/g;
 const buildScripts = ["setup.py", "build.py", "hatch_build.py", "pdm_build.py"];
-/** An editable project is imported from the working directory, so these files matter only by their names. */
-const editableCode = /\.(pyi?|ipynb|ya?ml|md|sql|sh|csv|json)$/;
+/** An editable project is imported from the working directory, so these files do not affect its installation. */
+const dataFile = /\.(pyi|ipynb|ya?ml|md|rst|sql|sh|[ct]sv|jsonl?|parquet|log|html|css|j2|jinja2?|png|jpe?g|svg)$/;
 
 /** Projects with the same fingerprint can share an installation. */
 export function fingerprintOf(project: Project): string {
@@ -35,9 +35,19 @@ export function fingerprintOf(project: Project): string {
   for (const path of [...project.hashes.keys()].sort()) {
     const content = project.hashes.get(path);
     if (isIn(paths, path)) hash.update(JSON.stringify([path, content]));
-    else if (isIn(editable, path)) hash.update(JSON.stringify([path, editableCode.test(path) || content]));
+    else if (isIn(editable, path)) hash.update(editableInput(project, path));
   }
   return hash.digest("hex");
+}
+
+/** Returns what the build of an editable project uses from a file. It maps the names of packages and top-level modules. */
+function editableInput({ hashes }: Project, path: string): string {
+  if (dataFile.test(path)) return "";
+  if (!path.endsWith(".py")) return JSON.stringify([path, hashes.get(path)]);
+  const directory = posix.dirname(path);
+  const packageFile = posix.join(directory, "__init__.py");
+  const isSubmodule = directory !== "." && path !== packageFile && hashes.has(packageFile);
+  return isSubmodule ? "" : JSON.stringify([path]);
 }
 
 /** Whether one of the paths is a link, contains a link, or passes through a link. */

@@ -54,6 +54,21 @@ test.each<[Tree, string[]]>([
 });
 
 test.each([
+  ["content/about.md", false],
+  ["app/templates/page.html", false],
+  ["app/new.py", false],
+  ["app/new/__init__.py", true],
+  ["other/new.py", true],
+  ["new.py", true],
+  ["app/fast.c", true],
+])("adding %s to an editable project installs it again: %s", async (path, expected) => {
+  const tree = { ...requiring("-e ."), "pyproject.toml": project, "app/__init__.py": "", "main.py": "" };
+  const before = await summaryOf(tree);
+  const after = await summaryOf({ ...tree, [path]: "" });
+  expect(after.fingerprint !== before.fingerprint).toBe(expected);
+});
+
+test.each([
   ["./wheels/a.whl", "README.md", false],
   ["./wheels/a.whl", "wheels/a.whl", true],
   ["./wheels/a.whl", "wheels", true],
