@@ -11,6 +11,7 @@ async function lint(files: Record<string, string>, ...argv: string[]) {
 }
 
 const header = "apiVersion: kruntimes.io/v1alpha1";
+const onUndefinedRuntime = workflow.replace("runs-on: bash", "runs-on: gpu");
 
 test("a valid file has no findings", async () => {
   expect(await lint({ "ci.yaml": joined(runtime, workflow) })).toEqual({
@@ -112,24 +113,24 @@ test.each(Object.entries(cases))("%s", async (_, { text, want }) => {
 });
 
 test("undefined names are warnings, because they may exist in the cluster", async () => {
-  const { code, out, err } = await lint({ "ci.yaml": workflow });
+  const { code, out, err } = await lint({ "ci.yaml": onUndefinedRuntime });
   expect(
     out,
-  ).toBe(`ci.yaml:7:7: warning: Runtime bash is not defined in the files. The files define no Runtimes. Include the file that defines bash.
-          runs-on: bash
+  ).toBe(`ci.yaml:7:7: warning: Runtime gpu is not defined in the files. The files define no Runtimes. Include the file that defines gpu.
+          runs-on: gpu
           ^
 `);
   expect({ code, err }).toEqual({ code: 0, err: "1 file: 1 warning\n" });
 });
 
-test("scripts for an undefined built-in Runtime are checked, and the Runtime is reported once", async () => {
+test("scripts for a built-in Runtime are checked, and the files need not define it", async () => {
   const job = { "runs-on": "python", steps: [{ run: 'name = "${{ run.name }}"' }] };
   const spec = JSON.stringify({ jobs: { a: job, b: job } });
   const { code, out, err } = await lint({
     "ci.yaml": `${header}\nkind: Workflow\nmetadata: {name: ci}\nspec: ${spec}`,
   });
   expect(out).toContain("cannot appear inside a Python string");
-  expect({ code, err }).toEqual({ code: 0, err: "1 file: 3 warnings\n" });
+  expect({ code, err }).toEqual({ code: 0, err: "1 file: 2 warnings\n" });
 });
 
 test("an unquoted value is reported, unless it cannot contain spaces or is meant to be split", async () => {
@@ -261,10 +262,12 @@ test("empty standard input and an empty directory are errors", async () => {
 test.each(["my ci.yaml", "C:\\My Files\\ci.yaml", "a:1:2: b.yaml", "größe 🙂.yaml", "$1 $&.yaml"])(
   "a warning for the file %s has its label after the position",
   async (file) => {
-    const { findings } = JSON.parse((await lint({ [file]: workflow }, file, "-o", "json")).out);
+    const { findings } = JSON.parse((await lint({ [file]: onUndefinedRuntime }, file, "-o", "json")).out);
     expect(findings).toMatchObject([{ file, severity: "warning" }]);
     const [{ line, column }] = findings;
-    expect((await lint({ [file]: workflow })).out).toContain(`${file}:${line}:${column}: warning: Runtime bash`);
+    expect((await lint({ [file]: onUndefinedRuntime })).out).toContain(
+      `${file}:${line}:${column}: warning: Runtime gpu`,
+    );
   },
 );
 

@@ -16,6 +16,7 @@ import { runtimeLanguage } from "#workflows/script/language.ts";
 import { withPlaceholderSource } from "#workflows/source.ts";
 import { stringConditionWarnings } from "#workflows/string-conditions.ts";
 import { unquotedWarnings } from "#workflows/unquoted.ts";
+import { withBuiltInRuntimes } from "../local/built-in-runtimes.ts";
 import { isBuiltInRuntime } from "../local/runtimes.ts";
 import { rankOf } from "../manifests/kinds.ts";
 import type { Manifest } from "../manifests/manifest.ts";
@@ -44,7 +45,7 @@ export async function lint(manifests: readonly Manifest[], client: Client): Prom
   for (const manifest of sound) errors.push(...together(manifest, sound));
   const doubts = sound.flatMap((manifest) => doubtful(manifest, sound).map((doubt) => fieldProblem(manifest, doubt)));
   // A rejected object is still defined, so references to it are not reported as missing.
-  const warnings = missingReferences(manifests).filter(
+  const warnings = missingReferences(withBuiltInRuntimes(manifests)).filter(
     (missing) => !errors.some((error) => error.file === missing.file && error.line === missing.line),
   );
   const firstMentions = [...Map.groupBy(warnings, ({ message }) => message).values()].flatMap((all) => all.slice(0, 1));
