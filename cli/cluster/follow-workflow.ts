@@ -97,7 +97,7 @@ export async function followWorkflowRun(
 const stopping = (name: string, display: Display, cluster: ClusterContext): Ending => ({
   what: `WorkflowRun ${name}`,
   verb: ["Stop", "Stopping"],
-  end: () => stopWorkflowRun(name, "Ctrl-C", cluster, { wait: false }),
+  end: () => stopWorkflowRun(name, "krt was interrupted while it followed the run", cluster, { wait: false }),
   asking: (begins) => display.hold(begins),
 });
 

@@ -43,7 +43,10 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
     .option("--name <name>", "name of the WorkflowRun (default: a generated name)")
     .addOption(labelOption("WorkflowRun"))
     .addOption(parallelismOption())
-    .option("--follow", "show progress and step output, and exit with the result of the run")
+    .option(
+      "--follow",
+      "show progress and step output, and exit with the result of the run; interrupting krt stops the run",
+    )
     .action(async (name: string | undefined, flags: Flags) => {
       end(await inCluster(flags, env, (cluster) => run(name, flags, cluster)));
     });

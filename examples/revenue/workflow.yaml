@@ -21,6 +21,7 @@ spec:
         inputs:
           date: ${{ run.scheduled-date }}
           publish: true
+  timeout: 20h
   defaults:
     run: { shell: bash }
   jobs:
