@@ -27,12 +27,13 @@ test("neither Runs nor workspaces have a field for a workflow, a job or a step",
 });
 
 test("workflows have no settings for job workspaces and no binding details in their status", () => {
+  // A Workflow refers to its source. A run refers to its own artifacts, its jobs' artifacts, and two kinds of sources.
+  const artifactLocations = { Workflow: 1, Action: 0, WorkflowRun: 4 };
   for (const kind of ["Workflow", "Action", "WorkflowRun"] as const) {
     const fields = fieldsOfKind(kind);
     expect(fields.length).toBeGreaterThan(10);
     expect(fields.filter((field) => /workspace|volume|cleanup|boundPod|unused/i.test(field))).toEqual(
-      // These are the locations of the artifacts of the run and of its jobs.
-      kind === "WorkflowRun" ? ["volumeClaimName", "volumeClaimName"] : [],
+      Array(artifactLocations[kind]).fill("volumeClaimName"),
     );
   }
 });
