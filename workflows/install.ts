@@ -12,7 +12,7 @@ import { installScope } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { type JobPlan, type StepPlan, stepsOf, type WorkflowPlan } from "./plan.ts";
 
-/** The variables cannot read inputs, because whoever chooses the index chooses the code. */
+/** The variables cannot read inputs, because the choice of an index is a choice of code. */
 export function compileInstall(
   { env: written, ...settings }: WorkflowInstall,
   path: string,

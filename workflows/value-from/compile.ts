@@ -21,7 +21,7 @@ export const isValueFrom = (value: unknown): boolean =>
 /** Compiles `{valueFrom: ...}`, and adds any problems to `errors`. */
 export function compileValueFrom(value: unknown, path: string, errors: FieldError[]): ExternalValue | undefined {
   const field = under(path, "valueFrom");
-  // Otherwise, whoever supplies an input could select any Secret that the Runtime lists.
+  // Otherwise, a user who supplies an input could select any Secret that the Runtime lists.
   if (JSON.stringify(value).includes("${{")) {
     errors.push(invalid(field, "valueFrom cannot contain expressions", "Use a literal name and key."));
     return undefined;
