@@ -10,7 +10,7 @@ import { facts, type IfResult, ifGuards } from "../work/start.ts";
 import { type CancelFacts, cancelGuards, queuedCancelGuards, skipsWaiting } from "./cancel.ts";
 import * as updates from "./status.ts";
 
-interface Needs {
+export interface Needs {
   /** The phases of the direct and indirect dependencies. */
   readonly needs: readonly JobStatus["phase"][];
   /** The Workflow has a Git source, and the run does not know its commit yet. */
@@ -20,7 +20,7 @@ interface Needs {
   readonly now: number;
 }
 
-interface JobIf extends IfResult {
+export interface JobIf extends IfResult {
   /** The direct dependencies, followed by the indirect dependencies. */
   readonly dependencies: readonly (Pick<JobStatus, "phase" | "continued"> & { readonly id: string })[];
   /** Explains that the run excludes the job's platform or matrix values, or already has the source that the job would fetch. */
