@@ -54,7 +54,8 @@ function isCompatible(keyword: string, before: unknown, after: unknown): boolean
   if (/^(min|exclusiveMin)/.test(keyword)) return Number(after) <= Number(before);
   // A further alternative, or an optional `./` at the start, only accepts more.
   const pattern = keyword === "pattern" ? String(after) : "";
-  return pattern.startsWith(`${before}|`) || pattern.replace(String.raw`^(\./)*`, "^") === before;
+  const withoutPrefix = pattern.replace(String.raw`^(\./)*`, "^");
+  return pattern.startsWith(`${before}|`) || withoutPrefix.startsWith(`${before}|`) || withoutPrefix === before;
 }
 
 const isResponse = (path: string): boolean => / \d{3}:/.test(path);
