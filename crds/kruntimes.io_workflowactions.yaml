@@ -165,6 +165,10 @@ spec:
                         type: string
                         pattern: ^name=[^,]+,startTime=[^,]+$
                         maxLength: 256
+                    message:
+                      description: Comment on the approval. The WorkflowRun keeps it in `status.actionHistory`.
+                      type: string
+                      maxLength: 1024
                 stop:
                   description: Parameters for the `Stop` action.
                   type: object

@@ -74,6 +74,12 @@ export const WorkflowActionSpec = Type.Object(
               maxItems: 1024,
             }),
           ),
+          message: Type.Optional(
+            Type.String({
+              description: "Comment on the approval. The WorkflowRun keeps it in `status.actionHistory`.",
+              maxLength: 1024,
+            }),
+          ),
         },
         {
           description: "Parameters for the `Resume` action.",

@@ -460,6 +460,9 @@ const ActionHistoryEntry = Type.Object({
   }),
   gates: Type.Optional(Type.String({ description: "Gates that were approved or rejected.", maxLength: 512 })),
   jobs: Type.Optional(Type.String({ description: "Jobs that a Skip action skipped.", maxLength: 512 })),
+  message: Type.Optional(
+    Type.String({ description: "Comment of a Resume action, or reason of a Stop or Skip action.", maxLength: 1024 }),
+  ),
   suppliedOutputs: Type.Optional(Type.Boolean({ description: "True if a Skip action supplied outputs." })),
   fromFailedStep: Type.Optional(Type.Boolean({ description: "True if a Retry continued a job from its failed step." })),
   changedInputs: Type.Optional(Type.Boolean({ description: "True if a Retry changed the value of an input." })),

@@ -47,7 +47,7 @@ interface Verb {
   readonly action: WorkflowActionVerb;
   readonly summary: string;
   readonly description: string;
-  readonly options: readonly ("nodes" | "outputs" | "message" | "retry" | "skip")[];
+  readonly options: readonly ("nodes" | "outputs" | "comment" | "message" | "retry" | "skip")[];
   /** Whether --all and --selector include this run. */
   readonly appliesTo: (run: WorkflowRun) => boolean;
   readonly examples: readonly (readonly [what: string, line: string])[];
@@ -69,7 +69,7 @@ const verbs: readonly Verb[] = [
     summary: "resume WorkflowRuns or approve their gates",
     description:
       "Resumes suspended WorkflowRuns and approves their waiting gates (approval steps). With --node-field-selector, only approves the selected gates.",
-    options: ["nodes", "outputs"],
+    options: ["nodes", "outputs", "comment"],
     appliesTo: isUnfinished,
     examples: [
       ["Resume a run and approve all of its waiting gates", "workflow resume ci-x7k2p"],
@@ -77,6 +77,7 @@ const verbs: readonly Verb[] = [
         "Approve one gate and set its output",
         "workflow resume ci-x7k2p --node-field-selector name=deploy/approve --set-output ok=yes",
       ],
+      ["Approve with a comment", "workflow resume ci-x7k2p --message 'the totals match'"],
     ],
   },
   {
@@ -197,6 +198,7 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       command.option("--message <text>", "reason for skipping");
       command.addOption(dryRunOption());
     }
+    if (verb.options.includes("comment")) command.option("--message <text>", "comment to keep in the run's history");
     if (verb.options.includes("message")) command.option("--message <text>", "reason for stopping");
     command.action(async (names: string[], flags: Flags) => {
       const format = flags.output === undefined ? undefined : parseFormat(flags.output);
@@ -314,8 +316,8 @@ function parametersOf(action: WorkflowActionVerb, flags: Flags): Partial<Workflo
       advice: "Select the gates whose output you want to set.",
     });
   }
-  if (action === "Resume" && nodeFieldSelector !== undefined) {
-    return { resume: { ...nodes, ...(setOutput && { outputParameters: { ...setOutput } }) } };
+  if (action === "Resume" && (nodeFieldSelector !== undefined || message !== undefined)) {
+    return { resume: { ...nodes, ...withoutUndefined({ outputParameters: setOutput, message }) } };
   }
   if (action === "Stop" && (nodeFieldSelector !== undefined || message !== undefined)) {
     return { stop: { ...nodes, ...(message !== undefined && { message }) } };

@@ -19,7 +19,10 @@ export function activityOf(
 }
 
 const actionsOf = (run: WorkflowRun | undefined): ActivityEntry[] =>
-  (run?.status?.actionHistory ?? []).map((entry) => ({ time: entry.at, text: describeAction(entry) }));
+  (run?.status?.actionHistory ?? []).map((entry) => ({ time: entry.at, text: withMessage(entry) }));
+
+const withMessage = (entry: ActionHistoryEntry): string =>
+  entry.message === undefined ? describeAction(entry) : `${describeAction(entry)}: ${entry.message}`;
 
 function describeAction(entry: ActionHistoryEntry): string {
   const { action, user = "an unknown user", gates, jobs, fromFailedStep, changedInputs } = entry;

@@ -96,7 +96,9 @@ export function recordActions(
 }
 
 function historyEntry({ action, now }: ActionRequest, { snapshot, gates = [], history }: Applied): ActionHistoryEntry {
-  const { requester } = action.spec;
+  const { spec } = action;
+  const { requester } = spec;
+  const message = (spec.resume ?? spec.stop ?? spec.skip)?.message;
   return {
     name: action.metadata.name,
     action: action.spec.action,
@@ -104,6 +106,7 @@ function historyEntry({ action, now }: ActionRequest, { snapshot, gates = [], hi
     at: timestamp(now),
     attempt: snapshot.context.status.attempt ?? 1,
     ...(gates.length > 0 && { gates: clip(listOf(gates.map(({ node }) => node.name)), 512) }),
+    ...(message && { message }),
     ...history,
   };
 }

@@ -46,6 +46,16 @@ test.each([by("bo"), by("cy", "staff", "release")])("$requester.username may app
   });
 });
 
+test("the history keeps the comment of an approval and the reason for a rejection", async () => {
+  await submit({ jobs: { deploy: gate(), announce: gate() } });
+  await world.ask("ci", "Resume", { resume: { nodeFieldSelector: "job=deploy", message: "The totals match." } });
+  await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "job=announce", message: "Too early." } });
+  expect((await world.status("ci")).actionHistory).toMatchObject([
+    { action: "Resume", gates: "deploy/approve", message: "The totals match." },
+    { action: "Stop", gates: "announce/approve", message: "Too early." },
+  ]);
+});
+
 test("other users, the submitter, a claimed name and spec.suspend do not open the gate", async () => {
   await submit();
   expect(await world.ask("ci", "Resume", by("release", "bo"))).toMatchObject(denied("user bo and group release"));

@@ -31,6 +31,8 @@ interface GateSelection {
 export interface ResumeOptions extends ActionOptions, GateSelection {
   /** Values for the outputs of the selected gates. This option requires `gate` or `nodeFieldSelector`. */
   readonly outputs?: Readonly<Record<string, string>> | undefined;
+  /** A comment, which the run keeps in its history. */
+  readonly message?: string | undefined;
 }
 
 /** Options for stopping a WorkflowRun. */
@@ -163,8 +165,9 @@ export function actionClient(context: ClientContext): ActionClient {
     suspendWorkflowRun: (name, options = {}) => act("Suspend", name, options),
     terminateWorkflowRun: (name, options = {}) => act("Terminate", name, options),
     async resumeWorkflowRun(name, options = {}) {
-      const resume = { ...selectionOf(options), ...(options.outputs && { outputParameters: options.outputs }) };
-      return act("Resume", name, options, ["gate", "nodeFieldSelector", "outputs"], { resume });
+      const { outputs: outputParameters, message } = options;
+      const resume = { ...selectionOf(options), ...withoutUndefined({ outputParameters, message }) };
+      return act("Resume", name, options, ["gate", "nodeFieldSelector", "outputs", "message"], { resume });
     },
     async stopWorkflowRun(name, options = {}) {
       const stop = { ...selectionOf(options), ...(options.message !== undefined && { message: options.message }) };

@@ -1227,6 +1227,10 @@ spec:
                         description: Jobs that a Skip action skipped.
                         type: string
                         maxLength: 512
+                      message:
+                        description: Comment of a Resume action, or reason of a Stop or Skip action.
+                        type: string
+                        maxLength: 1024
                       suppliedOutputs:
                         description: True if a Skip action supplied outputs.
                         type: boolean

@@ -43,17 +43,19 @@ class AsyncWorkflowActionMethods(AsyncFeature):
         gate: str | None = None,
         node_field_selector: str | None = None,
         outputs: Mapping[str, str] | None = None,
+        message: str | None = None,
         wait: bool = True,
         timeout_seconds: float = 30,
     ) -> ActionResult:
         """Resumes a suspended WorkflowRun and approves its waiting gates.
 
         To approve only some gates, set `gate` to `JOB/STEP`, or `node_field_selector` to a selector such as
-        `job=deploy`. `outputs` sets the outputs of the selected gates. Raises `ActionError` if nothing is waiting,
-        or if an output is missing or invalid.
+        `job=deploy`. `outputs` sets the outputs of the selected gates. `message` is a comment, which the run keeps in
+        its history. Raises `ActionError` if nothing is waiting, or if an output is missing or invalid.
         """
         selector = gate_selector(gate, node_field_selector)
-        resume = without_none(nodeFieldSelector=selector, outputParameters=None if outputs is None else dict(outputs))
+        values = None if outputs is None else dict(outputs)
+        resume = without_none(nodeFieldSelector=selector, outputParameters=values, message=message)
         return await perform_action(self._api, "Resume", name, resume, wait, timeout_seconds)
 
     async def stop_workflow_run(
