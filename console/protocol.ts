@@ -10,6 +10,7 @@ import type { Changes, RelayedFrame } from "./socket-schemas.ts";
 export type {
   BatchPermissions,
   FunctionPermissions,
+  GateApproval,
   ItemErrors,
   Logins,
   OverflowCookie,

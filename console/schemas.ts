@@ -1,7 +1,7 @@
 /** The requests and responses of the console's routes. The page imports only their types, through protocol.ts. */
 import { Type } from "@sinclair/typebox";
 import { Closed, Count, Flag, type Infer, Model, Resource, Text } from "#api/contract.ts";
-import type { StepSpec } from "#api/kinds/job.ts";
+import type { Approvers, StepSpec } from "#api/kinds/job.ts";
 import { type WorkflowActionSpec, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import { Enum, MapOf, Time } from "#api/schema.ts";
 
@@ -95,6 +95,14 @@ export const Permissions = Model("Permissions", "What the user may create in a n
   start: Flag("Whether the user may create WorkflowRuns."),
 });
 export type Permissions = Infer<typeof Permissions>;
+
+export const GateApproval = Model("GateApproval", "Who may approve a waiting gate that has `approvers`.", {
+  job: Text("The ID of the job or matrix instance."),
+  step: Text("The ID of the gate."),
+  approvers: Resource<Approvers>("The gate's `approvers`."),
+  denial: Type.Optional(Text("Why the user may not approve the gate. Absent if the user may, or is unknown.")),
+});
+export type GateApproval = Infer<typeof GateApproval>;
 
 export const RunPermissions = Model("RunPermissions", "What the user may do with one Run.", {
   cancel: Flag("Whether the user may cancel the Run."),

@@ -1,4 +1,4 @@
-import type { Static } from "@sinclair/typebox";
+import { type Static, Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import type { Clock, Random } from "#kube/ports.ts";
@@ -6,8 +6,9 @@ import { failure } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
 import { ActionError, actionErrorStatus, performAction } from "#sdk/workflows/action-request.ts";
 import type { Refusal } from "../protocol.ts";
-import { ActionRequest, ActionResult, Permissions } from "../schemas.ts";
+import { ActionRequest, ActionResult, GateApproval, Permissions } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
+import { gateApprovals } from "./gate-approvals.ts";
 import { mayCaller } from "./permissions.ts";
 
 interface Ports {
@@ -34,6 +35,21 @@ export function addActionRoutes(app: FastifyInstance, callerOf: CallerOf, { cloc
         mayCaller(client, { verb: "create", group, resource, namespace });
       const [act, start] = await Promise.all([mayCreate(workflowActions), mayCreate(workflowRuns)]);
       return { act, start };
+    },
+  );
+
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/approvals/:namespace/:name",
+      operationId: "listGateApprovals",
+      summary: "Returns who may approve the waiting gates of a WorkflowRun",
+      responses: { 200: { description: "The gates that have approvers.", schema: Type.Array(GateApproval) } },
+    },
+    async (request) => {
+      const { client } = await callerOf(request);
+      return gateApprovals(client, await client.of(workflowRuns).get(request.params));
     },
   );
 

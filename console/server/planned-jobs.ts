@@ -30,10 +30,7 @@ export async function plannedJobs(
   titleOf: TitleOf,
 ): Promise<PlannedJob[]> {
   const run = await client.of(workflowRuns).get({ namespace, name });
-  const snapshot = await snapshotOf(client, run);
-  const workflow = run.spec.jobs === undefined ? await workflowOf(client, run, snapshot) : undefined;
-  const written = run.spec.jobs ?? (workflow ? listedJobs(workflow) : {});
-  const jobs = plainJobs({ jobs: written });
+  const { snapshot, workflow, jobs } = await definitionOf(client, run);
   const { order, needs } = buildGraph(jobs, "spec.jobs").graph;
   const called = new Map<string | undefined, WorkflowSpec | undefined>(
     snapshot?.workflows.map((one) => [one.name, one.spec]),
@@ -56,6 +53,20 @@ export async function plannedJobs(
       ),
     };
   });
+}
+
+interface Definition {
+  readonly snapshot: Snapshot | undefined;
+  readonly workflow: WorkflowSpec | undefined;
+  readonly jobs: ReturnType<typeof plainJobs>;
+}
+
+/** Reads the definition from which {@link plannedJobs} takes the jobs. */
+export async function definitionOf(client: Client, run: WorkflowRun): Promise<Definition> {
+  const snapshot = await snapshotOf(client, run);
+  const workflow = run.spec.jobs === undefined ? await workflowOf(client, run, snapshot) : undefined;
+  const written = run.spec.jobs ?? (workflow ? listedJobs(workflow) : {});
+  return { snapshot, workflow, jobs: plainJobs({ jobs: written }) };
 }
 
 function plannedStep({ name, title, suspend, uses, run, task }: PlainStep): PlannedStep {

@@ -19,13 +19,14 @@ test("lists omit the jobs and outputs of a run", () => {
 });
 
 test("lists keep waiting gates, so that users can find them", () => {
+  const gate = { name: "ask", phase: "Suspended" as const, message: "Go on?", gate: { restricted: true } };
   const steps = [
     { name: "before", phase: "Succeeded" as const, outputs: { a: "b" } },
-    { name: "ask", phase: "Suspended" as const, message: "Go on?", startTime: "2026-01-01T00:00:00Z" },
+    { ...gate, startTime: "2026-01-01T00:00:00Z" },
   ];
   expect(
     trimForList("workflowruns", run({ one: { phase: "Suspended", steps }, two: { phase: "Waiting" } })),
   ).toMatchObject({
-    status: { jobs: { one: { phase: "Suspended", steps: [{ name: "ask", phase: "Suspended", message: "Go on?" }] } } },
+    status: { jobs: { one: { phase: "Suspended", steps: [gate] } } },
   });
 });

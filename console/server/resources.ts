@@ -60,10 +60,12 @@ export function trimForList(resource: Watchable, object: KubeObject): KubeObject
 function openGates(jobs: NonNullable<WorkflowRunStatus["jobs"]>): Pick<WorkflowRunStatus, "jobs"> | undefined {
   const isOpen = ({ phase }: { readonly phase: string }) => phase === "Suspended";
   const open = Object.entries(jobs).flatMap(([id, { phase, steps = [] }]) => {
-    const gates = steps.filter(isOpen).map(({ name, message }) => ({
+    const gates = steps.filter(isOpen).map(({ name, message, gate, startTime }) => ({
       name,
       phase: "Suspended" as const,
       ...(message !== undefined && { message }),
+      ...(gate !== undefined && { gate }),
+      ...(startTime !== undefined && { startTime }),
     }));
     return gates.length === 0 ? [] : [[id, { phase, steps: gates }] as const];
   });

@@ -2,8 +2,13 @@ import type { KubeObject, ObjectMeta } from "#api/meta.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 
+interface UserInfo {
+  readonly username?: string;
+  readonly groups?: string[];
+}
+
 interface SelfReview extends KubeObject {
-  readonly status?: { readonly userInfo?: { readonly username?: string } };
+  readonly status?: { readonly userInfo?: UserInfo };
 }
 
 const selfReviews: ResourceType<SelfReview> = {
@@ -16,10 +21,15 @@ const selfReviews: ResourceType<SelfReview> = {
 
 /** Returns the caller's username, or undefined if the cluster does not report it. @throws StatusError 401 for an invalid token */
 export async function userOf(client: Client): Promise<string | undefined> {
+  return (await userInfoOf(client))?.username;
+}
+
+/** Like {@link userOf}, but also returns the caller's groups. */
+export async function userInfoOf(client: Client): Promise<UserInfo | undefined> {
   try {
     // A review has no name and is not stored.
     const review = await client.of(selfReviews).create({ metadata: {} as ObjectMeta });
-    return review.status?.userInfo?.username;
+    return review.status?.userInfo;
   } catch (error) {
     if (error instanceof StatusError && error.code !== 401 && error.code < 500) return undefined;
     throw error;
