@@ -1,3 +1,4 @@
+import { summarizeExit } from "#api/exit-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Reason } from "#api/reasons.ts";
 import { hasEnded } from "#sdk/runs/runs.ts";
@@ -20,7 +21,7 @@ export function exitCodeOf({ status }: Run): ExitCode {
 
 /** Describes the result, e.g. `ended as Failed: ExitNonZero: exit code 7`. Omits the reason for a success. */
 export function endOf({ status }: Explained): string {
-  const why = [status?.reason, status?.message?.split("\n")[0]].filter(Boolean).join(": ");
+  const why = [status?.reason, summarizeExit(status?.message ?? "").split("\n")[0]].filter(Boolean).join(": ");
   return `ended as ${status?.phase}${status?.phase === "Succeeded" || why === "" ? "" : `: ${why}`}`;
 }
 

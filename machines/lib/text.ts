@@ -1,3 +1,4 @@
+import { summarizeExit } from "#api/exit-message.ts";
 import { stepMessage } from "#api/workflow-summary.ts";
 
 export { clip } from "#util/text.ts";
@@ -17,6 +18,6 @@ export function notSucceeded(
   why: { reason?: string | undefined } & Parameters<typeof stepMessage>[0],
 ): string {
   const message = stepMessage(why);
-  const cause = [why.reason, message && firstLine(message)].filter(Boolean).join(": ");
+  const cause = [why.reason, message && firstLine(summarizeExit(message))].filter(Boolean).join(": ");
   return `${part} did not succeed${cause === "" ? "" : ` (${cause})`}`;
 }

@@ -145,11 +145,11 @@ test("a failed step fails its job once all steps have ended, and the job's conti
   });
 });
 
-test("a job quotes only the first line of a step's message", () => {
+test("a job quotes only the final error in a step's message", () => {
   const text = "exit code 3: one\ntwo";
   const bad = moveStep(seen, { type: "CHILD_FAILED", reason: "ExitNonZero", message: text, now }).status;
   const { status } = moveJob(working, { type: "STEPS", steps: [bad] }, { type: "STEPS_FINISHED", now });
-  expect(status.message).toBe("step test did not succeed (ExitNonZero: exit code 3: one …)");
+  expect(status.message).toBe("step test did not succeed (ExitNonZero: exit code 3: two)");
 });
 
 test("lost files fail a job only when another step would need them", () => {

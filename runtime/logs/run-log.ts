@@ -7,7 +7,7 @@ import { Masker, secretPatterns } from "#runtime/logs/masker.ts";
 import { Positions } from "#runtime/logs/positions.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
 import { apart, LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
-import { Tail } from "#runtime/logs/tail.ts";
+import { quoteStderr, searchedBytes, Tail } from "#runtime/logs/tail.ts";
 import { timestamp } from "#util/time.ts";
 
 export interface RunLogOptions {
@@ -45,7 +45,7 @@ export class RunLog {
   readonly #options: RunLogOptions;
   readonly #streams: Readonly<Record<"stdout" | "stderr", Stream>>;
   readonly #limiter: LogLimiter;
-  readonly #tail = new Tail();
+  readonly #tail = new Tail(searchedBytes);
   #secrets: readonly Buffer[];
   #tokens: readonly Buffer[] = [];
   /** The secrets and the tokens, which all maskers of this log follow. */
@@ -169,7 +169,7 @@ export class RunLog {
 
   /** The end of stderr, for failure messages; secrets are masked in it. */
   stderrTail(): string {
-    return this.#tail.text();
+    return quoteStderr(this.#tail.text());
   }
 
   /** Processes mask commands, and returns the output for the masker, which by then knows the new values. */

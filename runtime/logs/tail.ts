@@ -1,30 +1,63 @@
+import { looksLikeError } from "#api/error-finder.ts";
+import { finalErrorOf } from "#api/exit-message.ts";
+
 /** Bytes of stderr that a failure message quotes. */
 export const tailBytes = 1024;
+
+/** Bytes of stderr in which the final error is searched. Node.js and Go print a long stack trace after the error. */
+export const searchedBytes = 32 * 1024;
+
+/** Returns the end of stderr for a failure message. If that is too short to contain the final error, returns the error instead. */
+export function quoteStderr(stderr: string): string {
+  if (Buffer.byteLength(stderr) <= tailBytes) return stderr;
+  const tail = new Tail();
+  tail.push(Buffer.from(stderr));
+  const quote = tail.text();
+  const error = finalErrorOf(stderr);
+  if (error === undefined || finalErrorOf(quote) === error) return quote;
+  // Of one very long line, the end is the most useful part, unless the line starts like an error.
+  return quote.includes("\n") || looksLikeError(error) ? error : quote;
+}
+
+const maxChunks = 64;
 
 /** The end of a stream, for messages. */
 export class Tail {
   readonly #maxBytes: number;
-  #kept: Buffer = Buffer.alloc(0);
-  #cut = false;
+  #chunks: Buffer[] = [];
+  #bufferedBytes = 0;
+  #totalBytes = 0;
 
   constructor(maxBytes = tailBytes) {
     this.#maxBytes = maxBytes;
   }
 
   push(chunk: Uint8Array): void {
-    const all = Buffer.concat([this.#kept, chunk.subarray(-this.#maxBytes)]);
-    this.#cut ||= this.#kept.length + chunk.length > this.#maxBytes;
-    this.#kept = all.subarray(-this.#maxBytes);
+    const copy = Buffer.from(chunk.subarray(-this.#maxBytes));
+    this.#chunks.push(copy);
+    this.#bufferedBytes += copy.length;
+    this.#totalBytes += chunk.length;
+    // Joining the chunks on every write would copy the whole tail for each short line.
+    if (this.#bufferedBytes > 2 * this.#maxBytes || this.#chunks.length > maxChunks) this.#compact();
+  }
+
+  #compact(): Buffer {
+    const kept = Buffer.concat(this.#chunks).subarray(-this.#maxBytes);
+    this.#chunks = [kept];
+    this.#bufferedBytes = kept.length;
+    return kept;
   }
 
   /** The end as text of at most `maxBytes` bytes, without white space around it. Bytes that are not UTF-8 are replaced. */
   text(): string {
+    const kept = this.#compact();
+    const isCut = this.#totalBytes > this.#maxBytes;
     let start = 0;
     // Truncation may have split a character, so drop its remaining bytes.
-    while (this.#cut && start < 3 && ((this.#kept[start] ?? 0) & 0xc0) === 0x80) start++;
-    let text = this.#kept.subarray(start).toString("utf8");
+    while (isCut && start < 3 && ((kept[start] ?? 0) & 0xc0) === 0x80) start++;
+    let text = kept.subarray(start).toString("utf8");
     // Drop a partial first line, unless there is nothing else.
-    if (this.#cut) text = text.replace(/^[^\n]*\n(?=[\s\S]*\S)/, "");
+    if (isCut) text = text.replace(/^[^\n]*\n(?=[\s\S]*\S)/, "");
     text = text.trim();
     // Replacement characters are longer than the bytes they stand for.
     while (Buffer.byteLength(text) > this.#maxBytes) text = [...text].slice(Math.ceil(text.length / 16)).join("");

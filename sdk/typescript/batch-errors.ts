@@ -1,11 +1,12 @@
 /** Groups the errors of a Batch's failed items by cause. krt and the console show the same groups. */
+
+import { findErrors } from "#api/error-finder.ts";
 import type { ItemResult } from "#api/gateway/batches.ts";
 import { isJson } from "#api/item-text.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { resultPages } from "./batches/results.ts";
 import type { ClientContext } from "./context.ts";
 import { cut } from "./text.ts";
-import { ErrorFinder } from "./workflows/error-finder.ts";
 
 const maxGroups = 20;
 /** More causes are counted than reported, so that a frequent cause is found even after many rare ones. */
@@ -44,10 +45,8 @@ export interface BatchErrors {
 function messageOf({ error, stdout = "", stderr = "" }: ItemResult): string {
   if (error?.reason !== "ExitNonZero") return error?.message ?? "";
   // "exit code 1" is not a cause. Standard output usually holds data, so it counts only if it looks like an error.
-  const finder = new ErrorFinder();
   const stream = stderr.trim() === "" ? "stdout" : "stderr";
-  const lines = { stdout, stderr }[stream].slice(-maxOutputLength).split("\n");
-  for (const [index, line] of lines.entries()) finder.read(stream, index + 1, line);
+  const finder = findErrors(stream, { stdout, stderr }[stream].slice(-maxOutputLength));
   const cause = stream === "stderr" ? finder.finalMessages[0] : finder.likelyErrors.at(-1);
   return cause === undefined ? error.message : `${cause.text} (${error.message})`;
 }

@@ -1,6 +1,6 @@
+import { ErrorFinder } from "#api/error-finder.ts";
 import { LineReader, type LogLine, type LogPiece } from "#sdk/logs/line-reader.ts";
 import { CommandReader, type WorkflowCommand } from "#sdk/workflows/commands.ts";
-import { ErrorFinder } from "#sdk/workflows/error-finder.ts";
 import { annotationText } from "#sdk/workflows/log-report.ts";
 import { partitionPoint } from "#util/partition-point.ts";
 import { plainText } from "./ansi.ts";

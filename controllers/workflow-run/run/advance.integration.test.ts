@@ -861,7 +861,7 @@ test("the failure messages of hundreds of steps do not overflow the status", () 
   expect(world.run.status?.phase).toBe("Succeeded");
   expect(JSON.stringify(world.run.status).length).toBeLessThan(780 * 1024);
   expect(world.run.status?.jobs?.j0?.steps?.[0]?.message).toBe(message);
-  expect(world.run.status?.jobs?.j39?.steps?.[7]?.message).toMatch(/^exit code 1: no such file\n(.|\n)*…$/);
+  expect(world.run.status?.jobs?.j39?.steps?.[7]?.message).toBe("exit code 1: no such file");
 });
 
 const bytesOf = (value: unknown) => Buffer.byteLength(JSON.stringify(value));

@@ -1,3 +1,4 @@
+import { summarizeExit } from "#api/exit-message.ts";
 import type { JobStatus, StepStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { pagesOf } from "#kube/job-details.ts";
@@ -38,7 +39,7 @@ export function bytesOf(value: unknown): number {
 export interface Budget {
   /** Whether the status has space for this many more bytes. */
   fits(bytes: number): boolean;
-  /** Returns the whole message if it fits, and otherwise its beginning. */
+  /** Returns the whole message if it fits, and otherwise a short form. */
   clip(message: string): string;
   /** Returns the budget that remains after the status has grown by this many bytes. */
   minus(bytes: number): Budget;
@@ -54,7 +55,7 @@ export function statusBudget(run: WorkflowRun): Budget {
     clip(message) {
       const whole = clip(message);
       const extra = bytesOf(whole) - shortMessage;
-      return extra <= 0 || used + extra + notForMessages <= free() ? whole : clip(whole, shortMessage);
+      return extra <= 0 || used + extra + notForMessages <= free() ? whole : clip(summarizeExit(whole), shortMessage);
     },
     minus: (bytes) => after(used + bytes),
   });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { looksLikeError } from "#api/error-finder.ts";
 import type { LogPiece } from "../logs/line-reader.ts";
-import { looksLikeError } from "./error-finder.ts";
 import { errorsIn, LogScanner } from "./log-report.ts";
 
 function scan(...records: (string | Partial<LogPiece>)[]) {

@@ -1,9 +1,9 @@
 /** Extracts what people look for in the log of a step: its annotations, its errors and its summary. */
 
+import { ErrorFinder, withoutColors } from "#api/error-finder.ts";
 import type { Annotation, Excerpt, LogReport } from "#api/gateway/logs.ts";
 import { LineReader, type LogLine, type LogPiece } from "../logs/line-reader.ts";
 import { CommandReader, type WorkflowCommand } from "./commands.ts";
-import { ErrorFinder, withoutColors } from "./error-finder.ts";
 
 export type { Annotation, Excerpt, LogReport };
 

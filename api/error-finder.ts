@@ -1,8 +1,10 @@
 /** Finds the final messages in a program's output, and guesses which other lines explain its failure. */
-import type { Excerpt, FinalMessage } from "#api/gateway/logs.ts";
+import { StackTraceFilter } from "#util/stack-traces.ts";
+import type { Excerpt, FinalMessage } from "./gateway/logs.ts";
 
 const maxLikelyErrors = 3;
 const maxMessageLines = 4;
+const maxDetailLines = 12;
 const maxExcerptLength = 4096;
 
 const anyOf = (...patterns: readonly RegExp[]) => new RegExp(patterns.map(({ source }) => source).join("|"));
@@ -26,9 +28,15 @@ const boilerplate = anyOf(
   /^(--- )?(PASS|ok|[✔✓])[\s:]|^FAIL$/,
   /^[#ℹ] (cancelled|skipped|todo|duration_ms) [\d.]+$|^✖ failing tests:$|^Node\.js v[\d.]+$|^\}$/,
   /^\[ERROR\]($| (-> )?\[Help \d| (Please refer to|To see the full|Re-run Maven|For more information|After correcting| {2}mvn) )/,
-  /^npm (error|ERR!) A complete log/,
+  /^npm (error|ERR!) A complete log|^\(Use `node --trace-/,
+  /^exit status \d+$|^\[signal SIG/, // Go
+  /^[~^ ]+$/, // marks a position in the previous line
 );
 const stackFrame = /^\s+at \S.*(\)|:\d+)( \{)?$/;
+const nodeException = /^\w{0,60}Error( \[\w+\])?: /;
+const nodeCause = /^\[cause\]: /;
+/** A line that starts with a time or a level comes from a logger, so it does not continue an exception. */
+const logRecord = /^\[?(\d+[-/:]\d+[-/:]\d|(DEBUG|INFO|WARN|WARNING|CRITICAL)\b)/;
 const goTestOutput = /^\w+_test\.go:\d+: /;
 const rustDetail = /^(left:|right:|-->) /;
 const colors = new RegExp(`${String.fromCharCode(0x1b)}\\[[\\d;:]*[mK]`, "g");
@@ -50,9 +58,20 @@ interface Message {
   readonly stream: Stream;
   readonly isError: boolean;
   /** Whether a stack trace has followed. Node.js prints the error's properties after it. */
-  hasStack?: boolean;
+  readonly hasStack?: boolean;
 }
 
+/** An exception, and the lines after it, which may be the rest of its message or unrelated output. */
+interface OpenException {
+  readonly message: Message;
+  readonly details: string[];
+  readonly isPython: boolean;
+}
+
+const withDetails = ({ message, details }: OpenException): Message => ({
+  ...message,
+  lines: [...message.lines, ...details],
+});
 const excerptOf = ({ lines, line }: Message): Excerpt => ({ text: lines.join("\n"), line });
 const isDiagnostic = ({ lines: [first = ""] }: Message) => diagnostic.test(first);
 
@@ -64,27 +83,60 @@ function continues({ lines, isError }: Message, text: string): boolean {
 /** Its memory use does not depend on the length of the output. */
 export class ErrorFinder {
   readonly #last: Partial<Record<Stream, Message>> = {};
+  readonly #exceptions: Partial<Record<Stream, OpenException | undefined>> = {};
+  readonly #traces = { stdout: new StackTraceFilter(), stderr: new StackTraceFilter() };
   #errors: Message[] = [];
 
   read(stream: Stream, line: number, printed: string): void {
-    const indented = withoutColors(printed).trimEnd();
-    const text = indented.trimStart();
-    if (text === "" || boilerplate.test(text)) return;
+    const plain = withoutColors(printed).trimEnd();
+    const output = plain === "" ? undefined : this.#traces[stream].read(plain);
+    if (output === undefined) return;
+    const text = output.text.trimStart();
+    if (boilerplate.test(text)) return;
+    if (stackFrame.test(output.text)) {
+      this.#noteStack(stream);
+      return;
+    }
     const previous = this.#last[stream];
-    const isError = looksLikeError(text);
-    if (previous !== undefined && !isError) {
-      previous.hasStack ||= stackFrame.test(indented);
-      if (previous.hasStack && indented !== text) return;
-      if (continues(previous, text)) {
-        previous.lines.push(text);
-        return;
-      }
+    const isError = output.endsTraceback || looksLikeError(text);
+    if (previous?.hasStack && output.text !== text) {
+      if (nodeCause.test(text) && previous.lines.length < maxDetailLines) previous.lines.push(text.replace(/ \{$/, ""));
+      if (nodeCause.test(text) || !isError) return;
+    }
+    if (previous !== undefined && !isError && continues(previous, text)) {
+      previous.lines.push(text);
+      return;
     }
     // `go test -v` prints a test's output before its verdict.
     const isVerdict = text.startsWith("--- FAIL") && goTestOutput.test(previous?.lines[0] ?? "");
     const message = { lines: [text, ...(isVerdict && previous ? previous.lines : [])], line, stream, isError };
     this.#last[stream] = message;
     if (isError) this.#addError(message);
+    this.#trackException(message, output.endsTraceback);
+  }
+
+  #trackException(message: Message, isPython: boolean): void {
+    const { stream, isError } = message;
+    const [text = ""] = message.lines;
+    const open = this.#exceptions[stream];
+    if (isPython || nodeException.test(text)) this.#exceptions[stream] = { message, details: [], isPython };
+    else if (isError || logRecord.test(text) || open?.details.length === maxDetailLines)
+      this.#exceptions[stream] = undefined;
+    else open?.details.push(text);
+  }
+
+  /** Node.js prints the stack after the whole message, so all lines since the exception belong to that message. */
+  #noteStack(stream: Stream): void {
+    const open = this.#exceptions[stream];
+    this.#exceptions[stream] = undefined;
+    const message = open === undefined ? this.#last[stream] : withDetails(open);
+    if (message !== undefined) this.#last[stream] = { ...message, hasStack: true };
+  }
+
+  /** Nothing marks the end of a Python exception. If only a few lines follow it, they are the rest of its message. */
+  #finalMessage(stream: Stream): Message | undefined {
+    const open = this.#exceptions[stream];
+    return open?.isPython ? withDetails(open) : this.#last[stream];
   }
 
   #addError(message: Message): void {
@@ -104,13 +156,21 @@ export class ErrorFinder {
    * Standard error comes first, unless standard output ends with a later error.
    */
   get finalMessages(): FinalMessage[] {
-    const { stdout, stderr } = this.#last;
+    const stdout = this.#finalMessage("stdout");
+    const stderr = this.#finalMessage("stderr");
     const messages = stdout?.isError && stdout.line > (stderr?.line ?? 0) ? [stdout, stderr] : [stderr, stdout];
     return messages.flatMap((message) => (message ? { ...excerptOf(message), stream: message.stream } : []));
   }
 
   /** The line at which to open the log of a failed program. */
   get errorLine(): number | undefined {
-    return Math.max(this.#last.stderr?.line ?? 0, this.#errors.at(-1)?.line ?? 0) || undefined;
+    return Math.max(this.#finalMessage("stderr")?.line ?? 0, this.#errors.at(-1)?.line ?? 0) || undefined;
   }
+}
+
+/** Reads the whole output of one stream. */
+export function findErrors(stream: Stream, output: string): ErrorFinder {
+  const finder = new ErrorFinder();
+  for (const [index, line] of output.split("\n").entries()) finder.read(stream, index + 1, line);
+  return finder;
 }
