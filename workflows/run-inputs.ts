@@ -1,10 +1,12 @@
 /** The inputs of a WorkflowRun, from its spec or from a later Retry. */
 import type { FieldError } from "#api/field-error.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { jsonEqual } from "#util/json.ts";
 import { under } from "./field-error.ts";
-import { type InputPlan, type InputsResult, type InputValue, inputValues } from "./inputs.ts";
+import { compileInputs, type InputPlan, type InputsResult, type InputValue, inputValues } from "./inputs.ts";
+import { plainTriggers } from "./plain/triggers.ts";
 
 type Given = Readonly<Record<string, unknown>>;
 
@@ -15,6 +17,13 @@ export const givenInputs = ({ spec, status }: Pick<WorkflowRun, "spec" | "status
 /** Builds a WorkflowRun's `inputs` context. */
 export function inputsOfRun(inputs: ReadonlyMap<string, InputPlan>, run: WorkflowRun): InputsResult {
   return inputValues(inputs, givenInputs(run), usedBy(run), "spec.inputs");
+}
+
+/** Returns the values that the jobs of a run see, including all defaults. For invalid inputs, returns the given values. */
+export function effectiveInputs(workflow: WorkflowSpec, run: WorkflowRun): Given {
+  const { inputs } = compileInputs(plainTriggers(workflow).inputs, "spec.inputs");
+  const result = inputsOfRun(inputs, run);
+  return result.ok ? result.values : givenInputs(run);
 }
 
 export type Override =

@@ -1,4 +1,8 @@
-import { beforeEach, expect, test } from "vitest";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { archiveLease, identityAnnotations } from "#api/archive-identity.ts";
 import { sweepsWithoutArchive } from "#api/archive-references.ts";
 import { archiveFinalizer } from "#api/archive-state.ts";
@@ -7,6 +11,8 @@ import { labels } from "#api/labels.ts";
 import { runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import type { Archive } from "#archive/port.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
+import { filterOf, versionTerm } from "#archive/terms.ts";
+import { recordWithInputs } from "#archive/testing/records.ts";
 import { type Controllers, createControllers } from "#controllers/index.ts";
 import type { RetentionSettings } from "#controllers/retention/plan.ts";
 import { ArchiveReader } from "#extension-api/archive/reader.ts";
@@ -110,6 +116,22 @@ test("a run is archived with its definition, called runs, steps and actions, and
   expect(record?.runs[0]?.spec).not.toHaveProperty("env");
   expect((await world.target("a")).metadata.finalizers ?? []).toEqual([]);
   expect(await world.plane.find(workflowActions, "resume")).toBeUndefined();
+});
+
+test("a search finds the implicit defaults of runs that an earlier release has archived", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "archive-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, "archive.sqlite");
+  database = sqliteArchive(file);
+  for (let index = 0; index < 101; index++) await database.put("ns", recordWithInputs(`run-${index}`));
+  const query = { namespaceUid: "ns", inputs: { dry: "false" }, limit: 500 };
+  using connection = new DatabaseSync(file);
+  for (const term of [versionTerm, ...filterOf(query).required.flat()])
+    connection.prepare("delete from kruntimes_terms where term = ?").run(term);
+  expect((await database.list(query)).items).toEqual([]);
+  await start();
+  await elapse(1000);
+  expect((await database.list(query)).items).toHaveLength(101);
 });
 
 test("a run leaves the cluster and the archive after their retentions", async () => {

@@ -1,3 +1,4 @@
+import type { ReindexCursor } from "#archive/port.ts";
 import type { ControllerDeps } from "#controllers/informers.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
@@ -23,10 +24,12 @@ export interface MaintenanceOptions {
 const intervalMs = 30_000;
 /** The number of runs that one transaction deletes. */
 const batchSize = 100;
+/** Leaves time for other work between the pages of a reindex. */
+const reindexPauseMs = 100;
 
 /**
  * Verifies the identity of the database, and deletes expired records. The deletion also checks that the database accepts writes, so
- * it runs even if nothing expires.
+ * it runs even if nothing expires. After each start, also adds the search terms that the records of earlier releases lack.
  */
 export function createMaintenance(
   deps: ControllerDeps,
@@ -36,8 +39,21 @@ export function createMaintenance(
   const controller = createController({ name: "archive-maintenance", reconcile, maxDelayMs: 10_000, ...deps });
   const check = () => controller.enqueue("database");
   let isUp = true;
+  let isReindexRequested = false;
+  let cursor: ReindexCursor | undefined;
 
-  async function reconcile(): Promise<Outcome> {
+  function reconcile(key: string): Promise<Outcome> {
+    return key === "terms" ? reindex().catch(retry) : expire();
+  }
+
+  async function reindex(): Promise<Outcome> {
+    const result = await deps.archive?.reindex(cursor, batchSize, await identity.expected());
+    if (result?.updated) deps.logger.info("updated the search terms of archived runs", { runs: result.updated });
+    cursor = result?.next;
+    return cursor === undefined ? done : after(reindexPauseMs, "more archived runs to check");
+  }
+
+  async function expire(): Promise<Outcome> {
     if (!identity.hasArchive()) return done;
     try {
       const expected = await identity.verify();
@@ -52,6 +68,8 @@ export function createMaintenance(
       const deleted = await deps.archive.expire(finishedBefore, limit, keptUids(), expected);
       if (!isUp) onRecovery();
       isUp = true;
+      if (!isReindexRequested) controller.enqueue("terms");
+      isReindexRequested = true;
       return after(deleted < limit ? intervalMs : 0, "archive retention");
     } catch (error) {
       isUp = false;

@@ -1,8 +1,8 @@
 /** Reads a page of runs. The cost depends on the page size and on the rarest filter, but not on the size of the archive. */
 import { type Kysely, sql } from "kysely";
-import { type ArchivePage, type ArchiveQuery, InvalidQueryError } from "./port.ts";
+import { type ArchivePage, type ArchiveQuery, InvalidQueryError, type ReindexCursor } from "./port.ts";
 import type { Tables } from "./schema.ts";
-import { filterOf } from "./terms.ts";
+import { everyRunTerm, filterOf, versionTerm } from "./terms.ts";
 
 /** Selects the index entries of a term, newest first. */
 export const withTerm = (db: Kysely<Tables>, term: Uint8Array) =>
@@ -56,6 +56,26 @@ export async function listRuns(db: Kysely<Tables>, query: ArchiveQuery): Promise
     items: page.map((row) => ({ namespaceUid: row.namespace_uid, workflowRun: JSON.parse(row.summary) })),
     ...(last && { continue: `${last.created}-${last.id}` }),
   };
+}
+
+/** Bounds the work of one statement if few records are outdated. */
+const recordsPerCheck = 1000;
+
+/** Returns the IDs of at most `limit` records that lack search terms, and the position at which to continue. */
+export async function findOutdated(
+  db: Kysely<Tables>,
+  cursor: ReindexCursor | undefined,
+  limit: number,
+): Promise<{ readonly ids: number[]; readonly next: ReindexCursor | undefined }> {
+  const { created, id } = cursor ?? { created: Number.MAX_SAFE_INTEGER, id: 0 };
+  const rows = await withTerm(db, everyRunTerm)
+    .where(sql<boolean>`(t.created, t.run_id) < (${created}, ${id})`)
+    .select(["t.created", "t.run_id as id", findAny([versionTerm]).as("mark")])
+    .limit(recordsPerCheck)
+    .execute();
+  const outdated = rows.filter(({ mark }) => mark === null).slice(0, limit);
+  const last = outdated.length === limit ? outdated.at(-1) : rows[recordsPerCheck - 1];
+  return { ids: outdated.map((row) => row.id), next: last && { created: last.created, id: last.id } };
 }
 
 function parseToken(token: string): number[] {

@@ -61,6 +61,19 @@ export class InvalidQueryError extends Error {
   override readonly name = "InvalidQueryError";
 }
 
+/** A position in the list of all records, which is ordered from the newest to the oldest. */
+export interface ReindexCursor {
+  readonly created: number;
+  readonly id: number;
+}
+
+export interface ReindexResult {
+  /** The number of records that were outdated. */
+  readonly updated: number;
+  /** Not set if all records have been checked. */
+  readonly next?: ReindexCursor;
+}
+
 export interface DatabaseIdentity extends Required<ArchiveIdentity> {
   /** The UID of the cluster that uses the database. Empty until a cluster has claimed it. */
   readonly owner: string;
@@ -107,6 +120,8 @@ export interface Archive {
     keptUids: readonly string[],
     expected?: ArchiveIdentity,
   ): Promise<number>;
+  /** Checks a page of records after the cursor, and adds the missing search terms to at most `limit` records of earlier releases. */
+  reindex(cursor: ReindexCursor | undefined, limit: number, expected?: ArchiveIdentity): Promise<ReindexResult>;
   /** Lists the UIDs of the namespaces that have had this name and have records. */
   namespaceUids(namespace: string): Promise<{ uid: string; runs: number; lastFinished: number }[]>;
   /** Moves all records of one namespace UID to another. */

@@ -4,8 +4,9 @@ import { beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { type Postgres, startPgBouncer, startPostgres } from "#test/support/postgres.ts";
 import type { Archive } from "./port.ts";
 import { postgresArchive } from "./postgres.ts";
+import { everyRunTerm } from "./terms.ts";
 import { testArchiveContract } from "./testing/contract.ts";
-import { archiveRecord } from "./testing/records.ts";
+import { archiveRecord, recordWithInputs } from "./testing/records.ts";
 
 let postgres: Postgres;
 let archive: Archive;
@@ -79,6 +80,14 @@ test("an archive without an identity gets one in its schema, and counts as used"
     create user second superuser password 'p'; create schema second`);
   expect(await connect(urlOf("second"))).toBe(1);
   expect(await open().identity()).toMatchObject({ revision: 1, owner: "" });
+});
+
+test("a reindex restores the search terms that an earlier release has not written", async () => {
+  for (const name of ["a", "b", "c"]) await archive.put("ns", recordWithInputs(name));
+  await postgres.query("delete from kruntimes_terms where term <> $1", [everyRunTerm]);
+  const { next } = await archive.reindex(undefined, 2);
+  expect(await archive.reindex(next, 2)).toEqual({ updated: 1 });
+  expect((await archive.list({ inputs: { dry: "false" }, limit: 10 })).items).toHaveLength(3);
 });
 
 test("a database that does not use UTF-8 is rejected", async () => {

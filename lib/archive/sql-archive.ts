@@ -6,11 +6,11 @@ import { type ArchiveIdentity, identityMismatch } from "#api/archive-identity.ts
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
-import { listRuns, withTerm } from "./list.ts";
+import { findOutdated, listRuns, withTerm } from "./list.ts";
 import type { Archive, ArchiveRecord, DatabaseIdentity } from "./port.ts";
 import { descriptionOf, membersOf, mergeRecords, summaryOf } from "./record.ts";
 import { type Engine, migrate, type Tables } from "./schema.ts";
-import { entryTerm, expiringTerm, memberTerm, termsOf } from "./terms.ts";
+import { entryTerm, expiringTerm, memberTerm, searchTermsOf, termsOf } from "./terms.ts";
 
 type Database = Kysely<Tables>;
 
@@ -164,6 +164,12 @@ export function sqlArchive(dialect: Dialect, engine: Engine, { locate, preamble 
       }
     },
 
+    async reindex(cursor, limit, expected) {
+      const { ids, next } = await useExpected(expected, (db) => findOutdated(db, cursor, limit));
+      for (const id of ids) await useExpected(expected, (db) => addSearchTerms(db, id));
+      return { updated: ids.length, ...(next && { next }) };
+    },
+
     namespaceUids: (namespace) =>
       use((db) =>
         db
@@ -219,7 +225,7 @@ async function put(db: Database, namespaceUid: string, record: ArchiveRecord): P
     .onConflict((conflict) => conflict.column("uid").doNothing())
     .returning("id")
     .executeTakeFirst();
-  if (inserted !== undefined) return insertTerms(db, inserted.id, namespaceUid, record);
+  if (inserted !== undefined) return insertTerms(db, inserted.id, record, termsOf(namespaceUid, record));
   const attemptOf = ({ workflowRun }: ArchiveRecord) => workflowRun.status?.attempt ?? 1;
   return update(db, namespaceUid, record.workflowRun.metadata.uid, (stored) =>
     attemptOf(stored) > attemptOf(record) ? stored : mergeRecords(stored, record),
@@ -253,12 +259,25 @@ async function update(
   const record = change(decode(stored.record));
   await row.set(rowOf(namespaceUid, record)).execute();
   await deleteTerms(db, [stored]);
-  await insertTerms(db, stored.id, namespaceUid, record);
+  await insertTerms(db, stored.id, record, termsOf(namespaceUid, record));
 }
 
-async function insertTerms(db: Database, id: number, namespaceUid: string, record: ArchiveRecord): Promise<void> {
+async function addSearchTerms(db: Database, id: number): Promise<void> {
+  // This locks the row, so that a concurrent deletion leaves no terms behind.
+  const row = await db
+    .updateTable("kruntimes_runs")
+    .where("id", "=", id)
+    .set({ finished: sql`finished` })
+    .returning(["namespace_uid", "record"])
+    .executeTakeFirst();
+  if (row === undefined) return;
+  const record = decode(row.record);
+  await insertTerms(db, id, record, searchTermsOf(row.namespace_uid, record));
+}
+
+async function insertTerms(db: Database, id: number, record: ArchiveRecord, all: Iterable<Buffer>): Promise<void> {
   const created = Math.floor(parseTime(record.workflowRun.metadata.creationTimestamp) ?? 0);
-  for (const terms of chunks(termsOf(namespaceUid, record))) {
+  for (const terms of chunks(all)) {
     await db
       .insertInto("kruntimes_terms")
       .values(terms.map((term) => ({ term, created, run_id: id })))

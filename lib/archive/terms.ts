@@ -1,12 +1,13 @@
 /**
  * A term is the hash of a scope and of one fact about a record, such as its phase or a label. Hashing gives values of any size and
- * content a short key. Terms are stored, so changing how they are computed requires a migration.
+ * content a short key. Terms are stored, so changing how they are computed requires a migration. To add search terms, increase
+ * the number in `versionTerm` instead.
  */
 import { hash } from "node:crypto";
 import { type LabelRequirement, parseLabelRequirements } from "#api/label-selector.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import { givenInputs } from "#workflows/run-inputs.ts";
+import { effectiveInputs, givenInputs } from "#workflows/run-inputs.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";
 import { type ArchiveQuery, type ArchiveRecord, InvalidQueryError, type MemberRef } from "./port.ts";
 import { entriesOf, expiringEntriesOf, membersOf } from "./record.ts";
@@ -15,6 +16,15 @@ const termOf = (scope: string, ...fact: string[]): Buffer =>
   hash("sha256", JSON.stringify([scope, ...fact]), "buffer").subarray(0, 15);
 
 const allNamespaces = "*";
+
+/** The term that every record has. */
+export const everyRunTerm: Buffer = termOf(allNamespaces);
+
+/**
+ * Marks a record that has all search terms of this release. Unlike a column, the mark is removed when an earlier release replaces the
+ * terms after a rollback.
+ */
+export const versionTerm: Buffer = termOf(allNamespaces, "version", "2");
 
 export const entryTerm = (namespace: string, entry: string): Buffer => termOf(namespace, "entry", entry);
 
@@ -40,21 +50,23 @@ function factsOf({ name, uid, workflow, phase, reason, restoredFrom, inputs = {}
   ].filter((fact): fact is string[] => !fact.includes(undefined));
 }
 
-function inputsOf({ workflowRun, snapshot }: ArchiveRecord): Record<string, string> {
+/** A search finds the value that the jobs saw, such as `true`, and also the value as it was written, such as `yes`. */
+function inputFactsOf({ workflowRun, snapshot }: ArchiveRecord): string[][] {
   const read = snapshot && readSnapshot(snapshot, workflowRun);
-  const declared = read?.ok && read.snapshot.workflow ? plainTriggers(read.snapshot.workflow.spec).inputs : {};
-  const defaults = Object.entries(declared).map(([name, input]) => [name, input?.default] as const);
-  return Object.fromEntries(
-    [...defaults, ...Object.entries(givenInputs(workflowRun))]
-      .filter(([, value]) => value !== undefined)
-      .map(([name, value]) => [name, typeof value === "string" ? value : JSON.stringify(value)]),
-  );
+  const workflow = read?.ok ? read.snapshot.workflow?.spec : undefined;
+  const declared = Object.entries(workflow ? plainTriggers(workflow).inputs : {});
+  const defaults = Object.fromEntries(declared.map(([name, input]) => [name, input?.default]));
+  const written = { ...defaults, ...givenInputs(workflowRun) };
+  const effective = workflow ? effectiveInputs(workflow, workflowRun) : {};
+  return [...Object.entries(written), ...Object.entries(effective)]
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => ["input", name, typeof value === "string" ? value : JSON.stringify(value)]);
 }
 
-/** Yields all terms of a record, possibly with duplicates. It is lazy, because a large run has over 100,000 terms. */
-export function* termsOf(namespaceUid: string, record: ArchiveRecord): Generator<Buffer> {
+/** Returns the terms that lists search for. */
+export function searchTermsOf(namespaceUid: string, record: ArchiveRecord): Buffer[] {
   const { metadata, spec, status } = record.workflowRun;
-  const { name, uid, namespace = "", labels = {} } = metadata;
+  const { name, uid, labels = {} } = metadata;
   const facts = [
     [],
     ...factsOf({
@@ -64,14 +76,20 @@ export function* termsOf(namespaceUid: string, record: ArchiveRecord): Generator
       phase: status?.phase,
       reason: status?.reason,
       restoredFrom: status?.restoredFrom?.uid,
-      inputs: inputsOf(record),
     }),
+    ...inputFactsOf(record),
     ...Object.entries(labels).flatMap(([key, value]) => [
       ["label", key],
       ["label", key, value],
     ]),
   ];
-  for (const fact of facts) yield* [termOf(namespaceUid, ...fact), termOf(allNamespaces, ...fact)];
+  return [versionTerm, ...facts.flatMap((fact) => [termOf(namespaceUid, ...fact), termOf(allNamespaces, ...fact)])];
+}
+
+/** Yields all terms of a record, possibly with duplicates. It is lazy, because a large run has over 100,000 terms. */
+export function* termsOf(namespaceUid: string, record: ArchiveRecord): Generator<Buffer> {
+  const { namespace = "" } = record.workflowRun.metadata;
+  yield* searchTermsOf(namespaceUid, record);
   for (const { kind, object } of membersOf(record)) {
     for (const key of ["name", "uid"] as const)
       yield termOf(namespaceUid, kind.resource.kind, key, object.metadata[key]);

@@ -31,6 +31,7 @@ export class SimArchive {
       relabel: (...args) => call(() => database.relabel(...args)),
       find: (...args) => call(() => database.find(...args)),
       expire: (...args) => call(() => database.expire(...args)),
+      reindex: (...args) => call(() => database.reindex(...args)),
       referencedEntries: (...args) => call(() => database.referencedEntries(...args)),
     };
   }

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { snapshotOf } from "#workflows/snapshot.ts";
 import { type Archive, type ArchiveQuery, InvalidQueryError } from "../port.ts";
-import { archiveRecord, stepRun } from "./records.ts";
+import { archiveRecord, recordWithInputs, stepRun } from "./records.ts";
 
 /** @param current returns an archive that is empty at the start of each test */
 export function testArchiveContract(current: () => Archive): void {
@@ -99,6 +99,15 @@ export function testArchiveContract(current: () => Archive): void {
     await current().put("ns", { ...record, snapshot: { ...snapshot, metadata: { ...snapshot.metadata, uid: "s" } } });
     expect(await names({ inputs: { size: "2", region: "eu" } })).toBe("a");
     expect(await names({ inputs: { size: "1" } })).toBe("");
+  });
+
+  test("the input filter finds the values that the jobs saw", async () => {
+    await current().put("ns", recordWithInputs("a"));
+    const inputs = { dry: "false", count: "0", note: "", size: "small", force: "true", limit: "3" };
+    expect(await names({ inputs })).toBe("a");
+    expect(await names({ inputs: { force: "yes" } })).toBe("a");
+    expect(await names({ inputs: { force: "false" } })).toBe("");
+    expect(await current().reindex(undefined, 10)).toEqual({ updated: 0 });
   });
 
   test("store entries are referenced until their record expires or is deleted", async () => {

@@ -3,6 +3,7 @@ import type { WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run
 import { apiVersion } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
 import { timestamp } from "#util/time.ts";
+import { snapshotOf } from "#workflows/snapshot.ts";
 import type { ArchiveRecord } from "../port.ts";
 
 export interface RecordOptions extends Partial<Omit<ArchiveRecord, "workflowRun">> {
@@ -32,6 +33,26 @@ export function archiveRecord(
     actions: [],
     ...members,
   };
+}
+
+/** Returns the record of a run that omits an optional input of each type, and whose other inputs need a conversion. */
+export function recordWithInputs(name: string): ArchiveRecord {
+  const record = archiveRecord(name, { spec: { inputs: { force: "yes" } } });
+  const snapshot = snapshotOf(record.workflowRun, {
+    metadata: { name: "build", uid: "w" },
+    spec: {
+      inputs: {
+        dry: { type: "boolean" },
+        count: { type: "number" },
+        note: {},
+        size: { type: "choice", options: ["small", "large"] },
+        force: { type: "boolean" },
+        limit: { type: "number", default: "3.0" },
+      },
+      jobs: { a: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } },
+    },
+  });
+  return { ...record, snapshot: { ...snapshot, metadata: { ...snapshot.metadata, uid: "s" } } };
 }
 
 export const stepRun = (name: string): Run => ({
