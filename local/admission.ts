@@ -9,7 +9,7 @@ import type { Review } from "#webhook/check.ts";
 import { liveLookups } from "#webhook/lookups.ts";
 import { recordIdentity } from "#webhook/mutate.ts";
 import { review } from "#webhook/review.ts";
-import type { Verdict } from "#webhook/verdict.ts";
+import { type Verdict, type Warning, warningText } from "#webhook/verdict.ts";
 import { controllerUser, systemUser, tokenUser } from "./identities.ts";
 
 /**
@@ -37,9 +37,24 @@ export function localAdmission(
   async function decide({ warn }: AdmissionRequest, asked: Review): Promise<readonly Violation[]> {
     const verdict = await review(asked, deps);
     if (verdict.kind !== "admitted") return violationsOf(verdict);
-    for (const text of verdict.warnings) warn(text);
+    for (const warning of verdict.warnings) warn(warningText(warning));
     return [];
   }
+}
+
+/** Returns the warnings that admission gives to a user who creates an object, and stores nothing. */
+export async function admissionWarnings(
+  kind: string,
+  object: KubeObject,
+  client: Client,
+  clock: Clock,
+): Promise<readonly Warning[]> {
+  if (!isKind(kind)) return [];
+  const { namespace = "default" } = object.metadata;
+  const request: Review = { operation: "CREATE", kind, namespace, object, requester: systemUser };
+  const controller = controllerUser.username;
+  const verdict = await review(request, { lookups: liveLookups(() => client, clock), controller });
+  return [...recordIdentity(request, controller).warnings, ...(verdict.kind === "admitted" ? verdict.warnings : [])];
 }
 
 /** Records who acts on a workflow. `krt local run` and the gateway act for the token's user without sending the token. */

@@ -8,7 +8,7 @@ import { clip } from "#util/text.ts";
 import type { Review } from "./check.ts";
 import { schemaError } from "./form.ts";
 import { hasMoreValues } from "./json-values.ts";
-import type { Verdict } from "./verdict.ts";
+import { type Verdict, warningText } from "./verdict.ts";
 
 /** The API server's length limits for one warning and for all warnings. */
 const longestWarning = 256;
@@ -150,9 +150,8 @@ export function patchResponse({ uid }: ParsedReview, patch: readonly object[], w
 
 function warningsOf(verdict: Verdict): { warnings?: readonly string[] } {
   if (verdict.kind !== "admitted" || verdict.warnings.length === 0) return {};
-  return {
-    warnings: verdict.warnings.slice(0, longestWarnings / longestWarning).map((text) => clip(text, longestWarning)),
-  };
+  const first = verdict.warnings.slice(0, longestWarnings / longestWarning);
+  return { warnings: first.map((warning) => clip(warningText(warning), longestWarning)) };
 }
 
 /** Formats a rejection as the API server does, so that clients display it as usual. */

@@ -1,6 +1,7 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { collectTemplates, templatesOf } from "#workflows/collect-templates.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
+import type { FieldError } from "#workflows/field-error.ts";
 import { checkoutWarnings } from "#workflows/git/checkout-warnings.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
 import { unlistedReferenceErrors } from "#workflows/value-from/unlisted.ts";
@@ -29,11 +30,11 @@ export async function usageWarnings(
   spec: WorkflowSpec,
   namespace: string,
   lookups: Pick<Lookups, "workflow" | "action" | "runtime" | "inSlices">,
-): Promise<readonly string[]> {
+): Promise<readonly FieldError[]> {
   const compiled = await compileLive(spec, namespace, lookups);
   const errors = compiled.ok
     ? await unlistedReferenceErrors(compiled.plan, (name) => lookups.runtime(namespace, name))
     : compiled.errors;
   const checkouts = compiled.ok ? checkoutWarnings(compiled.plan) : [];
-  return [...errors, ...checkouts].map(({ path, message }) => `${path}: ${message}`);
+  return [...errors, ...checkouts];
 }

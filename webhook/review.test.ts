@@ -6,6 +6,7 @@ import type { KubeObject } from "#api/meta.ts";
 import type { Review } from "./check.ts";
 import { review } from "./review.ts";
 import { controller, lookups } from "./testing/objects.ts";
+import { warningText } from "./verdict.ts";
 
 const deps = { lookups: lookups({}), controller };
 
@@ -115,7 +116,7 @@ test("values that kubectl may have changed in a workflow get a warning with thei
   const steps = [{ name: "s", run: "true", env: { A: 0.5 } }];
   const object = workflow({ true: { ...job(), env, steps } });
   const verdict = await review({ operation: "CREATE", kind: "Workflow", namespace: "n", object }, deps);
-  expect(verdict.kind === "admitted" && verdict.warnings.map((text) => text.split(":")[0])).toEqual([
+  expect(verdict.kind === "admitted" && verdict.warnings.map((warning) => warningText(warning).split(":")[0])).toEqual([
     "spec.jobs.true",
     "spec.jobs.true.env.VERSION",
     "spec.jobs.true.env.ID",

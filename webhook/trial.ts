@@ -12,9 +12,10 @@ import { type TrialDefinition, trialDefinitions } from "#api/trials.ts";
 import { validateCreate } from "#api/validation/index.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
-import { stringConditionMessages } from "#workflows/string-conditions.ts";
+import { stringConditionWarnings } from "#workflows/string-conditions.ts";
 import { definitionWarnings } from "./definition-warnings.ts";
 import type { Lookups } from "./lookups.ts";
+import { warningText } from "./verdict.ts";
 
 let ajv: Ajv | undefined;
 
@@ -32,8 +33,8 @@ export function trialWarnings(run: WorkflowRun): string[] {
   return trialDefinitions(run.spec).flatMap(({ kind, name, spec: given }) => {
     const spec = pruned(given, kinds[kind].spec);
     const warnings =
-      kind === "Workflow" ? definitionWarnings(spec as WorkflowSpec) : stringConditionMessages(spec as ActionSpec);
-    return warnings.map((warning) => `${kind} ${name}: ${warning}`);
+      kind === "Workflow" ? definitionWarnings(spec as WorkflowSpec) : stringConditionWarnings(spec as ActionSpec);
+    return warnings.map((warning) => `${kind} ${name}: ${warningText(warning)}`);
   });
 }
 

@@ -1,12 +1,18 @@
 import type { Cause } from "#api/causes.ts";
 import type { FieldError } from "#api/field-error.ts";
 
+/** A warning for the requester. If it is about a field, `krt workflow lint` also shows its position and its advice. */
+export type Warning = string | FieldError;
+
+/** Admission allows only one short line for each warning, so the advice is omitted. */
+export const warningText = (warning: Warning): string =>
+  typeof warning === "string" ? warning : `${warning.path}: ${warning.message}`;
+
 /** The decision on a request. */
 export type Verdict =
   | {
       readonly kind: "admitted";
-      /** Warnings for the requester, one line each. */
-      readonly warnings: readonly string[];
+      readonly warnings: readonly Warning[];
     }
   /** The object is invalid, whoever sends it. */
   | { readonly kind: "invalid"; readonly errors: readonly FieldError[] }
@@ -18,6 +24,6 @@ export type Verdict =
 export const admitted: Verdict = { kind: "admitted", warnings: [] };
 
 /** Invalid if there are errors, else admitted. */
-export function verdictOf(errors: readonly FieldError[], warnings: readonly string[] = []): Verdict {
+export function verdictOf(errors: readonly FieldError[], warnings: readonly Warning[] = []): Verdict {
   return errors.length > 0 ? { kind: "invalid", errors } : { kind: "admitted", warnings };
 }

@@ -2,18 +2,17 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, workflowSecrets } from "#api/labels.ts";
 import { forbidden, invalid, tooLong } from "#api/validation/rule.ts";
 import { jsonBytes } from "#util/json.ts";
+import { changedByYaml } from "#workflows/changed-by-yaml.ts";
 import { type TemplateFinder, usedBy } from "#workflows/collect-templates.ts";
 import { findingErrors } from "#workflows/compile-workflow.ts";
 import { type FieldError, formatErrors } from "#workflows/field-error.ts";
-import { gateConditionMessages } from "#workflows/gate-conditions.ts";
 import { checkoutWarnings } from "#workflows/git/checkout-warnings.ts";
 import { inputValues } from "#workflows/inputs.ts";
 import { type Compiled, callOf, type WorkflowPlan } from "#workflows/plan.ts";
-import { stringConditionMessages } from "#workflows/string-conditions.ts";
 import { unlistedReferenceErrors } from "#workflows/value-from/unlisted.ts";
 import { artifactWarnings } from "./artifact-warnings.ts";
-import { changedByYaml } from "./changed-by-yaml.ts";
 import type { Check } from "./check.ts";
+import { definitionWarnings } from "./definition-warnings.ts";
 import { droppedApproverErrors } from "./dropped-approvers.ts";
 import { compileLive } from "./live-templates.ts";
 import type { Lookups } from "./lookups.ts";
@@ -55,11 +54,10 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
   const checkouts = compiled && (jobs ?? object.spec.trial) ? checkoutWarnings(compiled.plan) : [];
   const warnings = compiled === undefined ? [] : await artifactWarnings(compiled.plan, namespace, lookups);
   return verdictOf(unusedErrors(), [
-    ...changedByYaml(object.spec),
-    ...stringConditionMessages({ jobs }),
-    ...gateConditionMessages(jobs),
+    ...changedByYaml({ inputs: object.spec.inputs }),
+    ...(jobs === undefined ? [] : definitionWarnings({ jobs })),
     ...trialWarnings(object),
-    ...checkouts.map(({ path, message }) => `${path}: ${message}`),
+    ...checkouts,
     ...warnings,
   ]);
 };

@@ -67,7 +67,7 @@ test.each(["Workflow", "Action", "WorkflowRun"] as const)(
     const deps = { lookups: lookups({ mayStart: async () => ({ allowed: true }) }), controller: "c" };
     expect(await review({ ...request, operation: "CREATE" }, deps)).toMatchObject({
       kind: "admitted",
-      warnings: [expect.stringContaining('write ${{ 1 > 2 }} == "true"')],
+      warnings: [{ message: expect.stringContaining('write ${{ 1 > 2 }} == "true"') }],
     });
   },
 );

@@ -3,11 +3,11 @@
 import type { FieldError } from "#api/field-error.ts";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import { jsonEqual } from "#util/json.ts";
+import { changedByYaml } from "#workflows/changed-by-yaml.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
 import { importedFrom } from "#workflows/dialects.ts";
 import { automaticTrigger } from "#workflows/plain/triggers.ts";
-import { stringConditionMessages } from "#workflows/string-conditions.ts";
-import { changedByYaml } from "./changed-by-yaml.ts";
+import { stringConditionWarnings } from "#workflows/string-conditions.ts";
 import { type Check, checkCreatePermission, type Review } from "./check.ts";
 import { definitionWarnings } from "./definition-warnings.ts";
 import { droppedApproverErrors } from "./dropped-approvers.ts";
@@ -53,7 +53,7 @@ export const checkAction: Check<Action> = async (request, { lookups }) => {
   if (verdict.kind !== "admitted") return verdict;
   return verdictOf(
     [],
-    [...(operation === "CREATE" ? changedByYaml(object.spec) : []), ...stringConditionMessages(object.spec)],
+    [...(operation === "CREATE" ? changedByYaml(object.spec) : []), ...stringConditionWarnings(object.spec)],
   );
 };
 

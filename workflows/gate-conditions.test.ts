@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
-import { gateConditionMessages } from "./gate-conditions.ts";
+import { gateConditionWarnings } from "./gate-conditions.ts";
 
 const job = (...steps: StepSpec[]): JobSpec => ({ "runs-on": "bash", steps });
 const gate = { name: "ask", suspend: {} };
 const approved = "steps.ask.outcome == 'success'";
 
 function suggestions(jobs: Record<string, JobSpec>): (string | undefined)[] {
-  return gateConditionMessages(jobs).map((message) => message.split("write if: ")[1]);
+  return gateConditionWarnings(jobs).map(({ message }) => message.split("write if: ")[1]);
 }
 
 test.each<[string, string[], string[]]>([

@@ -26,10 +26,6 @@ export function gateConditionWarnings(written: WorkflowSpec["jobs"] = {}): Field
   return [...rejected, ...stopWarnings(jobs)].slice(0, maxWarnings);
 }
 
-/** Returns the warnings in the form for admission, which allows only one line for each. */
-export const gateConditionMessages = (jobs: WorkflowSpec["jobs"] | undefined): string[] =>
-  gateConditionWarnings(jobs).map(({ path, message }) => `${path}: ${message}`);
-
 /** A gate is meant to guard the next step, and the steps after it that have the same condition as the gate. */
 function stepWarnings(id: string, { steps = [] }: PlainJob): FieldError[] {
   const warnings: FieldError[] = [];

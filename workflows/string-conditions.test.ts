@@ -1,9 +1,11 @@
 import { expect, test } from "vitest";
-import { stringConditionMessages } from "./string-conditions.ts";
+import { stringConditionWarnings } from "./string-conditions.ts";
 
 const inputs = { publish: { type: "boolean" }, note: {} } as const;
 const warningsOf = (script: string) =>
-  stringConditionMessages({ inputs, steps: [{ run: script.replaceAll("@", "${{ inputs.publish }}") }] });
+  stringConditionWarnings({ inputs, steps: [{ run: script.replaceAll("@", "${{ inputs.publish }}") }] }).map(
+    ({ path, message }) => `${path}: ${message}`,
+  );
 
 test.each([
   "if @:",

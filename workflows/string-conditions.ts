@@ -41,10 +41,6 @@ export function stringConditionWarnings({ jobs = {}, steps = [], inputs, github 
   return [...ofSteps("spec", steps), ...ofJobs].slice(0, maxWarnings);
 }
 
-/** Returns the warnings in the form for admission, which allows only one line for each. */
-export const stringConditionMessages = (definition: Definition): string[] =>
-  stringConditionWarnings(definition).map(({ path, message }) => `${path}: ${message}`);
-
 function warningsOf({ run = "", shell }: StepSpec, path: string, inputs: Definition["inputs"]): FieldError[] {
   const split = splitTemplate(run);
   if (!split.ok || !["python", "node", undefined].includes(shell ?? shebangLanguage(run))) return [];

@@ -57,7 +57,7 @@ export async function lintManifests(
 ): Promise<Finding[]> {
   const server = validationServer(clock, random);
   try {
-    return await lint(manifests, server.client);
+    return await lint(manifests, server);
   } finally {
     server.close();
   }

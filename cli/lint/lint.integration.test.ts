@@ -286,3 +286,78 @@ test.each([
   const text = joined(runtime, workflow.replace("{name: make, run: make}", steps));
   expect(await lint({ "ci.yaml": text })).toMatchObject({ code, out: expect.stringContaining(message) });
 });
+
+const object = (kind: string, name: string, spec: string) =>
+  `${header}\nkind: ${kind}\nmetadata: {name: ${name}}\nspec:\n  ${spec.replaceAll("\n", "\n  ")}\n`;
+const steps = "runs-on: bash, steps: [{run: make}]";
+const optionalJob = `jobs:
+  mesh: {if: "run.name == 'x'", ${steps}}
+  finish: {needs: mesh, if: always(), ${steps}}
+  publish: {needs: finish, ${steps}}`;
+
+test.each([
+  [
+    "an input of a schedule that is not evaluated",
+    object(
+      "Workflow",
+      "ci",
+      `inputs: {day: {}}\non: {schedule: [{cron: "@daily", inputs: {day: "\${{ run.date }}"}}]}\njobs: {a: {${steps}}}`,
+    ),
+    /^ci\.yaml:6:45: warning: .*inputs\.day: the value is passed as text/,
+  ],
+  [
+    "a number that kubectl changes",
+    object("Action", "a", 'env: {V: 1.10, QUOTED: "1.10"}\nsteps: [{run: make}]'),
+    /^ci\.yaml:5:9: warning: .*spec\.env\.V: YAML read this value as the number 1\.1,/,
+  ],
+  [
+    "a job that kubectl renames, in a List",
+    `apiVersion: v1\nkind: List\nitems:\n- ${object("Workflow", "ci", `jobs: {y: {${steps}}}`).replaceAll("\n", "\n  ")}`,
+    /warning: .*spec\.jobs\.true: YAML reads the unquoted keys/,
+  ],
+  [
+    "a Secret that the Runtime does not list",
+    joined(
+      runtime,
+      object("Workflow", "ci", `env: {A: {valueFrom: {secretKeyRef: {name: db, key: a}}}}\njobs: {a: {${steps}}}`),
+      "apiVersion: v1\nkind: Secret\nmetadata: {name: db}\n",
+    ),
+    /warning: .*spec\.env\.A.*db/,
+  ],
+  [
+    "artifacts on a Runtime without a store",
+    joined(
+      runtime,
+      object(
+        "WorkflowRun",
+        "ci",
+        `jobs:\n  a: {${steps}}\n  b: {needs: a, runs-on: bash, steps: [{run: x, artifacts: [{from: jobs.a.artifacts.x, path: x}]}]}`,
+      ),
+    ),
+    /warning: WorkflowRun ci: job "a" uses artifacts, but Runtime "bash" has no artifact store/,
+  ],
+  [
+    "a value that kruntimes replaces",
+    object("WorkflowAction", "stop", "workflowRef: {name: ci}\naction: Stop\nrequester: {username: me}"),
+    /^ci\.yaml:7:3: warning: .*spec\.requester is set by kruntimes/,
+  ],
+  ...["Workflow", "WorkflowRun"].map((kind): [string, string, RegExp] => [
+    `a job of a ${kind} that an optional job skips`,
+    object(kind, "ci", optionalJob),
+    /^ci\.yaml:8:15: warning: .*publish\.needs: this job is skipped whenever job "mesh" is skipped.* add mesh to its needs/,
+  ]),
+])("lint reports admission's warning about %s", async (_, text, warning) => {
+  const { code, out, err } = await lint({ "ci.yaml": text });
+  expect(out).toMatch(warning);
+  expect({ code, err }).toEqual({ code: 0, err: "1 file: 1 warning\n" });
+});
+
+test.each([
+  ["comes later", object("Workflow", "inner", `jobs: {a: {${steps}}}`), "no problems found"],
+  ["is missing", "", "1 warning"],
+  ["is invalid", object("Workflow", "inner", "jobs: {}"), "1 error"],
+  ["needs an input", object("Workflow", "inner", `inputs: {a: {required: true}}\njobs: {a: {${steps}}}`), "1 error"],
+])("admission adds no warning for a called Workflow that %s", async (_, inner, summary) => {
+  const text = joined(object("Workflow", "outer", "jobs: {call: {uses: inner}}"), inner);
+  expect((await lint({ "ci.yaml": text })).err).toBe(`1 file: ${summary}\n`);
+});

@@ -8,21 +8,20 @@ import { isAlreadyExists } from "#kube/transport.ts";
 import { templatesOf } from "#workflows/collect-templates.ts";
 import { compileWorkflow, workflowErrors } from "#workflows/compile-workflow.ts";
 import type { FieldError } from "#workflows/field-error.ts";
-import { gateConditionWarnings } from "#workflows/gate-conditions.ts";
-import { checkoutWarnings } from "#workflows/git/checkout-warnings.ts";
 import type { Where } from "#workflows/plan.ts";
 import { programWarnings } from "#workflows/program-inputs.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { withPlaceholderSource } from "#workflows/source.ts";
-import { stringConditionWarnings } from "#workflows/string-conditions.ts";
 import { unquotedWarnings } from "#workflows/unquoted.ts";
 import { withBuiltInRuntimes } from "../local/built-in-runtimes.ts";
 import { isBuiltInRuntime } from "../local/runtimes.ts";
 import { rankOf } from "../manifests/kinds.ts";
 import type { Manifest } from "../manifests/manifest.ts";
-import type { Problem } from "../manifests/problem.ts";
+import { isSamePosition, type Problem } from "../manifests/problem.ts";
 import { missingReferences } from "../manifests/references.ts";
 import { fieldProblem, rejectionProblems } from "../manifests/rejection.ts";
+import { admissionProblems } from "./admission-warnings.ts";
+import type { ValidationServer } from "./server.ts";
 
 /** A lint result. Warnings cover things that the files cannot settle, such as names that may exist in the cluster. */
 export interface Finding extends Problem {
@@ -32,18 +31,23 @@ export interface Finding extends Problem {
 /**
  * Validates manifests as an otherwise empty cluster would, and checks each workflow against the other objects in the files.
  *
- * @param client a client for an empty cluster, in which the valid objects are created
+ * @param server an empty cluster, in which the valid objects are created
  */
-export async function lint(manifests: readonly Manifest[], client: Client): Promise<Finding[]> {
+export async function lint(manifests: readonly Manifest[], server: ValidationServer): Promise<Finding[]> {
   const errors: Problem[] = [];
   const sound: Manifest[] = [];
   for (const manifest of manifests.toSorted((a, b) => rankOf(a.resource) - rankOf(b.resource))) {
-    const admitted = await admit(manifest, client);
+    const admitted = await admit(manifest, server.client);
     if (Array.isArray(admitted)) errors.push(...admitted);
     else sound.push(admitted);
   }
   for (const manifest of sound) errors.push(...together(manifest, sound));
   const doubts = sound.flatMap((manifest) => doubtful(manifest, sound).map((doubt) => fieldProblem(manifest, doubt)));
+  // A workflow can use a template that comes later in the files, so admission is asked again when all objects exist.
+  for (const manifest of sound) {
+    const problems = await admissionProblems(manifest, sound, server);
+    doubts.push(...problems.filter((problem) => !errors.some((error) => isSamePosition(error, problem))));
+  }
   // A rejected object is still defined, so references to it are not reported as missing.
   const warnings = missingReferences(withBuiltInRuntimes(manifests)).filter(
     (missing) => !errors.some((error) => error.file === missing.file && error.line === missing.line),
@@ -98,10 +102,9 @@ function together(manifest: Manifest, all: readonly Manifest[]): Problem[] {
   return errors().map((error) => fieldProblem(manifest, error));
 }
 
-/** Finds constructs that are valid, but may not do what the author intended. */
+/** Finds constructs that are valid, but may not do what the author intended. Admission does not check for them. */
 function doubtful(manifest: Manifest, all: readonly Manifest[]): FieldError[] {
   const { resource, object } = manifest;
-  if (resource.kind === actions.kind) return stringConditionWarnings((object as unknown as Action).spec);
   if (resource.kind !== workflows.kind && resource.kind !== workflowRuns.kind) return [];
   const where = whereIn(all, object.metadata.namespace);
   const { jobs } = (object as unknown as WorkflowRun).spec;
@@ -112,16 +115,8 @@ function doubtful(manifest: Manifest, all: readonly Manifest[]): FieldError[] {
   const languageOf = (name: string) => where.languageOf?.(name) ?? (isBuiltInRuntime(name) ? name : undefined);
   const likely = workflowErrors(spec, where).length === 0 ? workflowErrors(spec, { ...where, languageOf }) : [];
   const unquoted = compiled.ok ? unquotedWarnings(compiled.plan, where) : [];
-  const checkouts = compiled.ok ? checkoutWarnings(compiled.plan) : [];
   const programs = compiled.ok ? programWarnings(compiled.plan, where) : [];
-  return [
-    ...likely,
-    ...stringConditionWarnings(spec),
-    ...gateConditionWarnings(jobs),
-    ...unquoted,
-    ...programs,
-    ...checkouts,
-  ];
+  return [...likely, ...unquoted, ...programs];
 }
 
 function whereIn(all: readonly Manifest[], namespace: string | undefined): Where {

@@ -18,6 +18,8 @@ export interface Manifest {
   readonly defaultContext?: Readonly<Record<string, unknown>>;
   /** For such a workflow, why it must not replace the stored Workflow. `storedRef` is the ref that the stored Workflow runs. */
   whyTrial?(storedRef?: unknown): string | undefined;
+  /** Returns the object as kubectl reads it from the file. Absent if krt has converted the file. */
+  kubectlValue?(): unknown;
   at(path: string, inText?: Position): Position;
   scalar(path: string): Scalar | undefined;
   /** Returns a line of the file, counting from 1. */
@@ -41,7 +43,7 @@ export function toManifest(
   namespace: string | undefined,
   fallback = "default",
 ): Manifest | Problem {
-  const { file, value, at, scalar, line } = document;
+  const { file, value, kubectlValue, at, scalar, line } = document;
   const problem = (path: string, message: string, advice?: string): Problem => ({ file, ...at(path), message, advice });
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     return problem("", "this document is not an object", "A manifest needs apiVersion, kind, metadata and spec.");
@@ -77,7 +79,7 @@ export function toManifest(
   }
   const targetNamespace = isNonEmptyString(own) ? own : (namespace ?? fallback);
   const object = { ...content, metadata: { ...content.metadata, namespace: targetNamespace } };
-  return { file, resource, object: object as unknown as Manifest["object"], at, scalar, line };
+  return { file, resource, object: object as unknown as Manifest["object"], kubectlValue, at, scalar, line };
 }
 
 /** Finds objects that are defined more than once. */

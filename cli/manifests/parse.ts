@@ -18,6 +18,8 @@ export interface Scalar {
 export interface ParsedDocument {
   readonly file: string;
   readonly value: unknown;
+  /** Returns the value as kubectl reads it, which turns `1.10` into `1.1`. */
+  kubectlValue(): unknown;
   /**
    * Returns the position of the field at a path, or of its nearest ancestor.
    *
@@ -63,6 +65,7 @@ export function parseManifests(file: string, text: string): Parsed {
     }
     const root = document.contents as Node | null;
     if (root === null) continue;
+    const original = document.clone();
     keepWritten(document);
     const problem = findProblem(document);
     if (problem !== undefined) {
@@ -75,6 +78,7 @@ export function parseManifests(file: string, text: string): Parsed {
       documents.push({
         file,
         value,
+        kubectlValue: () => original.toJS(),
         at: (path, inText) => positionAt((inText && locateText(root, path, text, inText)) ?? locate(root, path)),
         scalar: (path) => scalarOf(valueAt(root, path)),
         line: (number) => fileLines[number - 1] ?? "",

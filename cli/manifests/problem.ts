@@ -40,3 +40,6 @@ export class ManifestError extends Error {
     this.advice = advice;
   }
 }
+
+export const isSamePosition = (a: Problem, b: Problem): boolean =>
+  a.file === b.file && a.line === b.line && a.column === b.column;

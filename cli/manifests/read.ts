@@ -118,6 +118,7 @@ function objectsOf(document: ParsedDocument): readonly ParsedDocument[] {
     return objectsOf({
       ...document,
       value: item,
+      kubectlValue: () => Object(member(document.kubectlValue(), "items"))[index],
       at: (path, inText) => at(inList(path), inText),
       scalar: (path) => scalar(inList(path)),
     });

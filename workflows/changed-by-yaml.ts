@@ -1,8 +1,10 @@
+import { invalid } from "#api/validation/rule.ts";
 import { isObject } from "#util/json.ts";
-import { under } from "#workflows/field-error.ts";
-import { truthWords } from "#workflows/yaml-words.ts";
+import { type FieldError, under } from "./field-error.ts";
+import { membersOf } from "./written-values.ts";
+import { truthWords } from "./yaml-words.ts";
 
-const membersOf = (value: unknown) => (isObject(value) ? Object.entries(value) : []);
+const advice = "This applies to kubectl and GitOps tools. krt keeps what you typed.";
 
 /**
  * Returns warnings for values that kubectl may have changed before sending a workflow. YAML 1.1 turns `1.10` into `1.1`, rounds
@@ -11,7 +13,7 @@ const membersOf = (value: unknown) => (isObject(value) ? Object.entries(value) :
  *
  * @param spec the spec of a Workflow, WorkflowRun or Action
  */
-export function changedByYaml(spec: unknown): string[] {
+export function changedByYaml(spec: unknown): FieldError[] {
   if (!isObject(spec)) return [];
   const inputs = membersOf(spec.inputs).flatMap(([name, input]) => {
     const path = under("spec.inputs", name);
@@ -22,14 +24,16 @@ export function changedByYaml(spec: unknown): string[] {
     const path = under("spec.jobs", id);
     const words = truthWords.get(id)?.join(", ");
     const named =
-      words === undefined ? [] : [`${path}: YAML reads the unquoted keys ${words} as ${id}; put quotes around the key`];
+      words === undefined
+        ? []
+        : [invalid(path, `YAML reads the unquoted keys ${words} as ${id}; put quotes around the key`, advice)];
     return [...named, ...inWork(job, path)];
   });
   return [...inputs, ...inWork(spec, "spec"), ...jobs];
 }
 
 /** Checks the variables and inputs of an object and of its steps. */
-function inWork(work: unknown, path: string): string[] {
+function inWork(work: unknown, path: string): FieldError[] {
   if (!isObject(work)) return [];
   const own = ["env", "with"].flatMap((field) =>
     membersOf(work[field]).flatMap(([name, value]) => inText(value, under(path, field, name))),
@@ -38,9 +42,8 @@ function inWork(work: unknown, path: string): string[] {
   return [...own, ...steps.flatMap((step, index) => inWork(step, under(path, "steps", index)))];
 }
 
-function inText(value: unknown, path: string): string[] {
+function inText(value: unknown, path: string): FieldError[] {
   if (typeof value !== "number" || Number.isSafeInteger(value)) return [];
-  return [
-    `${path}: YAML read this value as the number ${value}, which may differ from what you typed; put quotes around it`,
-  ];
+  const message = `YAML read this value as the number ${value}, which may differ from what you typed; put quotes around it`;
+  return [invalid(path, message, advice)];
 }
