@@ -50,13 +50,16 @@ function moveLines({ status }: WorkflowRun): string[] {
 
 function actionLines({ status }: WorkflowRun): string[] {
   const rows = (status?.actionHistory ?? []).map(
-    ({ at, attempt, action, user = unknownUser, gates = "", jobs, changedInputs, fromFailedStep }) =>
+    ({ at, attempt, action, user = unknownUser, gates = "", jobs, changedInputs, fromFailedStep, message }) =>
       [
         at.replace(/\.\d+/, ""),
         String(attempt),
         action,
         user,
-        changedInputs ? "changed inputs" : fromFailedStep ? "from the failed step" : (jobs ?? gates),
+        [changedInputs ? "changed inputs" : fromFailedStep ? "from the failed step" : (jobs ?? gates), message]
+          .filter(Boolean)
+          .join(": ")
+          .replace(/\s+/g, " "),
       ].map(printable),
   );
   return table(["TIME", "ATTEMPT", "ACTION", "USER", "DETAILS"], rows);
