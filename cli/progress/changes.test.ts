@@ -41,7 +41,7 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
     after: one({ build: { phase: "Succeeded", ...ended, steps: [{ name: "a", phase: "Succeeded", ...ended }] } }),
     want: ["build/a Succeeded 200ms", "build Succeeded 200ms"],
   },
-  "a failure with its reason and the first line of its message": {
+  "a failure with its reason and its final error": {
     before: one({ build: running }),
     after: one({
       build: {
@@ -49,13 +49,19 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
         reason: "StepFailed",
         message: "step a did not succeed",
         steps: [
-          { name: "a", phase: "Failed", reason: "ExitNonZero", message: "exit code 3: no\nsuch file", ...ended },
+          {
+            name: "a",
+            phase: "Failed",
+            reason: "ExitNonZero",
+            message: "exit code 3: a warning\nno such file",
+            ...ended,
+          },
           { name: "b", phase: "Skipped", reason: "StepFailed" },
         ],
       },
     }),
     want: [
-      "build/a Failed 200ms ExitNonZero: exit code 3: no",
+      "build/a Failed 200ms ExitNonZero: exit code 3: no such file",
       "build/b Skipped StepFailed",
       "build Failed StepFailed: step a did not succeed",
     ],

@@ -1,3 +1,4 @@
+import { summarizeExit } from "#api/exit-message.ts";
 import { type JobTimes, queuedMsOf, runningMsOf, shownPhase } from "#api/job-times.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -110,6 +111,6 @@ function durationOf(times: JobTimes): string {
 /** Returns the reason and the first line of the message, except for the phases Running and Succeeded. */
 function whyOf({ phase, reason, message }: ReportedStatus): string {
   if (phase === "Succeeded" || phase === "Running" || (reason === undefined && message === undefined)) return "";
-  const [first = ""] = (message ?? "").split("\n");
+  const [first = ""] = summarizeExit(message ?? "").split("\n");
   return ` ${[reason, printable(first)].filter((part) => part !== undefined && part !== "").join(": ")}`;
 }
