@@ -23,7 +23,7 @@ export interface InputPlan {
 }
 
 /** The maximum length of an input, which becomes a script variable. */
-const maxLength = 32_768;
+export const maxInputLength = 32_768;
 
 /** Compiles the declarations of a Workflow or an Action. */
 export function compileInputs(
@@ -112,8 +112,8 @@ export function convertInput(value: unknown, { type, options = [] }: InputPlan):
     return { ok: false, message: `${shown} is not a scalar value`, advice };
   }
   const text = String(value);
-  if (text.length > maxLength) {
-    const message = `the value has ${text.length} characters, but the limit is ${maxLength}`;
+  if (text.length > maxInputLength) {
+    const message = `the value has ${text.length} characters, but the limit is ${maxInputLength}`;
     return { ok: false, message, advice: "Pass long values as an artifact." };
   }
   switch (type) {

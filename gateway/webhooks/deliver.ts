@@ -6,7 +6,7 @@ import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isAlreadyExists, isOverQuota, isTransient, StatusError } from "#kube/transport.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { buildDeliveredRun, type Delivery } from "./delivery.ts";
+import { type Delivery, decideDelivery } from "./delivery.ts";
 
 export const DeliveryResult = Closed({
   result: Enum(["Started", "Duplicate", "Skipped"], { description: "What the delivery did." }),
@@ -26,8 +26,9 @@ export const statusCodeOf = ({ result }: DeliveryResult): number => (result === 
 export async function deliver(delivery: Delivery, client: Client, clock: Clock): Promise<DeliveryResult> {
   const ref = { namespace: delivery.namespace, name: delivery.workflow };
   const workflow = await client.of(workflows).get(ref).catch(rethrowForSender);
-  const run = buildDeliveredRun(workflow, delivery, clock.now());
-  if (run === undefined) return { result: "Skipped", message: "the condition in on.webhook.if is false" };
+  const decision = decideDelivery(workflow, delivery, clock.now());
+  if (decision.kind === "skip") return { result: "Skipped", message: decision.message };
+  const { run } = decision;
   const workflowRun = run.metadata.name;
   try {
     await client.of(workflowRuns).create(run);

@@ -7,21 +7,26 @@ import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { deliveredRunName, labelValue } from "#api/names.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { isTextDeeper } from "#util/json.ts";
+import { isObject, isTextDeeper } from "#util/json.ts";
+import { isRounded } from "#util/rounding.ts";
 import { clip } from "#util/text.ts";
 import { timestamp } from "#util/time.ts";
+import { ExactNumber } from "#workflows/expressions/data.ts";
 import { type FieldError, formatErrors } from "#workflows/field-error.ts";
 import { compileInputs } from "#workflows/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { multilineRanges, senderParts } from "#workflows/sender-text.ts";
+import { evaluateWebhook, type WebhookRequest } from "#workflows/webhook-decision.ts";
 import { untrustedInputs } from "#workflows/webhook-text.ts";
-import { compileWebhook, evaluateWebhook, type WebhookPlan } from "#workflows/webhook-trigger.ts";
+import { compileWebhook, type WebhookPlan } from "#workflows/webhook-trigger.ts";
 
 /** An authenticated request. */
 export interface Delivery {
   readonly namespace: string;
   readonly workflow: string;
   readonly authentication: "token" | "signature";
+  /** The headers that the signature covers in addition to the body. A token covers all headers. */
+  readonly signedHeaders?: readonly string[];
   /** The names are in lower case. */
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: Buffer;
@@ -33,34 +38,34 @@ const maxBodyValues = 20_000;
 /** The author of a Workflow must not be able to copy the sender's credentials into an input. */
 const credentialHeader = /auth|cookie|token|secret|password|signature|jwt|oidc|api-?key|^sec-websocket/;
 
-/**
- * Returns undefined if the trigger's condition is false.
- * @throws StatusError 4xx with the reason why the delivery starts no run
- */
-export function buildDeliveredRun(workflow: Workflow, delivery: Delivery, now: number): New<WorkflowRun> | undefined {
-  const { namespace, workflow: name, authentication } = delivery;
+export type DeliveryDecision =
+  | { readonly kind: "skip"; readonly message: string }
+  | { readonly kind: "start"; readonly run: New<WorkflowRun> };
+
+/** @throws StatusError 4xx with the reason why the delivery is rejected */
+export function decideDelivery(workflow: Workflow, delivery: Delivery, now: number): DeliveryDecision {
+  const { namespace, workflow: name, authentication, signedHeaders = [] } = delivery;
   const plan = planOf(workflow);
-  const headers = Object.fromEntries(
-    Object.entries(delivery.headers).flatMap(([header, value]) =>
-      value === undefined || credentialHeader.test(header) ? [] : [[header, String(value)]],
-    ),
-  );
+  const headers = visibleHeaders(delivery);
   const request = { body: parseBody(delivery.body), headers };
-  const decision = evaluateWebhook(plan, request);
-  if (decision.kind === "skip") return undefined;
+  if (isGithubPing(request)) return { kind: "skip", message: "the webhook works; a ping starts no run" };
+  // If other headers could change the key, one captured delivery could start any number of runs.
+  const isAuthenticated = (header: string) => authentication === "token" || signedHeaders.includes(header);
+  const decision = evaluateWebhook(plan, request, isAuthenticated);
+  if (decision.kind === "skip") return { kind: "skip", message: "the condition in on.webhook.if is false" };
   if (decision.kind === "reject") throw new StatusError(failure(422, "Invalid", clip(decision.message, 2048)));
-  const requestKey = authentication === "token" ? headers["idempotency-key"] : undefined;
-  const key = decision.key.length > 0 ? decision.key : (requestKey ?? hash("sha256", delivery.body));
+  const eventId = eventIdOf((header) => (isAuthenticated(header) ? headers[header] : undefined));
+  const key = decision.key.length > 0 ? decision.key : (eventId ?? hash("sha256", delivery.body));
   const sent = senderParts(plan, request);
   const untrusted = untrustedInputs(plan, decision.inputs, sent);
   const ranges = multilineRanges(sent, decision.inputs);
   const record = {
     authentication,
     sender: headers["user-agent"]?.slice(0, 128),
-    event: headers["x-github-event"]?.slice(0, 128),
-    id: (headers["x-github-delivery"] ?? requestKey)?.slice(0, 128),
+    event: (headers["x-github-event"] ?? headers["x-gitlab-event"] ?? headers["ce-type"])?.slice(0, 128),
+    id: (headers["x-github-delivery"] ?? [eventId].flat().at(-1))?.slice(0, 128),
   };
-  return {
+  const run = {
     metadata: {
       name: deliveredRunName(name, key),
       namespace,
@@ -74,6 +79,28 @@ export function buildDeliveredRun(workflow: Workflow, delivery: Delivery, now: n
     },
     spec: { workflowRef: { name }, inputs: decision.inputs },
   };
+  return { kind: "start", run };
+}
+
+function visibleHeaders({ headers }: Delivery): Record<string, string> {
+  const entries = Object.entries(headers).flatMap(([name, value]) => {
+    if (value === undefined || credentialHeader.test(name)) return [];
+    // Node.js decodes headers as Latin-1, but senders write UTF-8.
+    const bytes = Buffer.from(String(value), "latin1");
+    return [[name, isUtf8(bytes) ? bytes.toString() : String(value)]];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** GitHub sends a ping to each new webhook. The header is not signed, so the body also identifies a ping. */
+const isGithubPing = ({ body, headers }: WebhookRequest): boolean =>
+  headers["x-github-event"] === "ping" || (isObject(body) && "zen" in body && "hook_id" in body);
+
+/** Returns the ID that the sender gave the event. The ID of a CloudEvent is unique only within its source. */
+function eventIdOf(header: (name: string) => string | undefined): string | string[] | undefined {
+  const cloudEventId = header("ce-id");
+  const cloudEvent = cloudEventId ? [header("ce-source") ?? "", cloudEventId] : undefined;
+  return header("idempotency-key") || cloudEvent || header("webhook-id") || undefined;
 }
 
 function planOf({ metadata: { name }, spec }: Workflow): WebhookPlan {
@@ -95,12 +122,17 @@ function parseBody(bytes: Buffer): unknown {
   try {
     return JSON.parse(text, (_, value: unknown, context?: { readonly source?: string }) => {
       if (++values > maxBodyValues) throw reject(`has more than ${maxBodyValues} values`);
-      // Rounding a 64-bit ID would give different events the same key.
-      return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER ? context?.source : value;
+      return typeof value === "number" ? exactNumber(value, context?.source ?? String(value)) : value;
     });
   } catch (error) {
     throw error instanceof SyntaxError
       ? reject("is not JSON; check its syntax, and that the sender does not encode it as a form")
       : error;
   }
+}
+
+function exactNumber(value: number, source: string): unknown {
+  // A string keeps a 64-bit ID intact in comparisons, and in the programs that read the result of toJSON.
+  if (Math.abs(value) > Number.MAX_SAFE_INTEGER) return source;
+  return isRounded(source) ? new ExactNumber(source) : value;
 }

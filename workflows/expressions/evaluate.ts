@@ -12,7 +12,7 @@ import { TokenType } from "@actions/expressions/lexer";
 import { errorMessage } from "#util/error-message.ts";
 import { listOf } from "../field-error.ts";
 import type { Condition, Expression, Template } from "./compile.ts";
-import { fromData, isStructured, toData } from "./data.ts";
+import { fromData, isStructured, toExactData } from "./data.ts";
 import { isEqual } from "./equal.ts";
 import { functions, type Progress, withStatus } from "./functions.ts";
 import { limits } from "./limits.ts";
@@ -41,12 +41,18 @@ class MissingValue extends Error {
  * it.
  *
  * @param text the field's text, for positions in messages
+ * @param known the implementations of the functions
  */
-export function evaluateExpression(expression: Expression, values: ContextValues, text: string): Evaluated {
+export function evaluateExpression(
+  expression: Expression,
+  values: ContextValues,
+  text: string,
+  known = functions,
+): Evaluated {
   const failed = (error: unknown): Evaluated => ({ ok: false, message: errorAt(expression, text, error) });
   try {
     if (expression.evaluator) return { ok: true, value: expression.evaluator.text(values) };
-    const result = new StrictEvaluator(expression, values).evaluate();
+    const result = new StrictEvaluator(expression, values, known).evaluate();
     const [context, input] = expression.references.get(expression.tree)?.path ?? [];
     if (isStructured(result) && context === "inputs" && input !== undefined)
       return failed(`the input is an artifact; download it with artifacts: [{from: inputs.${input}, path: PATH}]`);
@@ -61,6 +67,22 @@ export function evaluateExpression(expression: Expression, values: ContextValues
   } catch (error) {
     return failed(error);
   }
+}
+
+/** Returns why an expression has no value, or undefined if it has a value or fails for another reason. */
+export function whyMissing(expression: Expression, values: ContextValues): string | undefined {
+  try {
+    const isNull = new StrictEvaluator(expression, values).evaluate().kind === data.Kind.Null;
+    return isNull ? `${expression.source.trim()} is missing or null` : undefined;
+  } catch (error) {
+    return missingValueIn(error)?.message;
+  }
+}
+
+function missingValueIn(error: unknown): MissingValue | undefined {
+  // The engine wraps errors that an index throws.
+  const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
+  return cause instanceof MissingValue ? cause : undefined;
 }
 
 export type EvaluatedValue =
@@ -78,11 +100,11 @@ export function evaluateValue(expression: Expression, values: ContextValues, tex
 }
 
 /** Replaces every expression in a string with its value. Do not use it for scripts, which receive values as variables. */
-export function evaluateTemplate(template: Template, values: ContextValues): Evaluated {
+export function evaluateTemplate(template: Template, values: ContextValues, known = functions): Evaluated {
   let out = "";
   let from = 0;
   for (const expression of template.expressions) {
-    const result = evaluateExpression(expression, values, template.text);
+    const result = evaluateExpression(expression, values, template.text, known);
     if (!result.ok) return result;
     out += template.text.slice(from, expression.start) + result.value;
     from = expression.end;
@@ -147,7 +169,7 @@ class StrictEvaluator extends Evaluator {
 
   protected valueAt(path: readonly string[]): data.ExpressionData {
     try {
-      return toData(this.#lookUp(path));
+      return toExactData(this.#lookUp(path));
     } catch (error) {
       if (error instanceof MissingValue && isEmptyWhenMissing(path, this.#values)) return new data.StringData("");
       throw error;
@@ -199,9 +221,7 @@ class StrictEvaluator extends Evaluator {
     try {
       return this.eval(node);
     } catch (error) {
-      // The engine wraps errors that an index throws.
-      const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
-      if (cause instanceof MissingValue) return undefined;
+      if (missingValueIn(error)) return undefined;
       throw error;
     }
   }

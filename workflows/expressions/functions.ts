@@ -2,7 +2,7 @@ import { data, wellKnownFunctions } from "@actions/expressions";
 import type { FunctionDefinition } from "@actions/expressions/funcs/info";
 import { errorMessage } from "#util/error-message.ts";
 import { parseJson } from "#util/json.ts";
-import { toData } from "./data.ts";
+import { toData, toJsonText } from "./data.ts";
 import { searches } from "./equal.ts";
 import { limits } from "./limits.ts";
 
@@ -82,6 +82,7 @@ function bounded(name: string): FunctionDefinition {
     const [first, second] = args;
     const found = first && second && searches.get(name)?.(first, second);
     if (found !== undefined) return new data.BooleanData(found);
+    if (name === "tojson" && first !== undefined) return new data.StringData(toJsonText(first));
     return name === "fromjson" ? fromJSON(first) : original.call(...args);
   };
   return { ...original, call };
