@@ -2,6 +2,7 @@ import { installationFlag } from "#agent-link/flags.ts";
 import { choiceFlag, parseStrings, servingFlagNames, servingFlags, UsageError } from "#process/flags.ts";
 import { e2bFlagNames, e2bFlags } from "./e2b/flags.ts";
 import { portServerFlagNames, portServerFlags } from "./ports/flags.ts";
+import { deliveryLimitFlagNames, deliveryLimitFlags } from "./webhooks/rate-limiter.ts";
 
 const ownFlagNames = [
   "installation",
@@ -15,7 +16,7 @@ const ownFlagNames = [
 export function parseFlags(args: readonly string[]) {
   const values = parseStrings(
     "gateway",
-    [...servingFlagNames, ...ownFlagNames, ...portServerFlagNames, ...e2bFlagNames],
+    [...servingFlagNames, ...ownFlagNames, ...portServerFlagNames, ...e2bFlagNames, ...deliveryLimitFlagNames],
     args,
   );
   const serving = servingFlags("gateway", values, 8443);
@@ -26,6 +27,7 @@ export function parseFlags(args: readonly string[]) {
     certificate: { ...serving.certificate, ...(clientCa !== undefined && { clientCa }) },
     ...portServerFlags(values),
     ...e2bFlags(values),
+    deliveryLimits: deliveryLimitFlags("gateway", values),
     publishCaFile: values["publish-ca-file"],
     allowedOrigins: (values["allowed-origins"] ?? "").split(",").filter(Boolean).map(parseOrigin),
     sessionsRequireCreate:

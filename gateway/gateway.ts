@@ -19,6 +19,8 @@ import { addSessionRoutes } from "./sessions/routes.ts";
 import { Callers, type ConnectAs } from "./tasks/callers.ts";
 import { addTaskRoutes } from "./tasks/routes.ts";
 import { addUploadRoutes } from "./uploads/routes.ts";
+import { DeliveryMonitor } from "./webhooks/monitor.ts";
+import type { DeliveryLimits } from "./webhooks/rate-limiter.ts";
 import { addWebhookRoute } from "./webhooks/routes.ts";
 
 export interface GatewayOptions extends KubeDeps {
@@ -31,6 +33,8 @@ export interface GatewayOptions extends KubeDeps {
   readonly host: string;
   readonly pair: KeyPair;
   readonly limits?: GatewayLimits;
+  readonly deliveryLimits?: DeliveryLimits;
+  readonly deliveryMonitor?: DeliveryMonitor;
   /** How long the gateway keeps serving after `close` is called, in milliseconds. Defaults to 0. */
   readonly lingerMs?: number;
   /** The origins of the web pages that may call the gateway. */
@@ -66,7 +70,8 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
       addFunctionManagementRoutes(gateway, { callers, clock, random, ending: ending.signal });
       addPortRoutes(gateway, { access, client, clock, portSite: options.portSite, sessionsRequireCreate });
       addResourceRoutes(gateway, { callers, clock, ending: ending.signal });
-      addWebhookRoute(gateway, { callers, clock });
+      const { deliveryMonitor: monitor = new DeliveryMonitor(options), deliveryLimits: limits } = options;
+      addWebhookRoute(gateway, { callers, clock, monitor, limits });
       addUploadRoutes(gateway, { callers, clock });
       addTaskRoutes(gateway, { callers, clock, random, ending: ending.signal });
     },

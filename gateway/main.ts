@@ -13,6 +13,7 @@ import { type GatewayOptions, startGateway } from "./gateway.ts";
 import { startPortServer } from "./ports/start.ts";
 import { publishCa } from "./publish-ca.ts";
 import type { GatewayServer } from "./server.ts";
+import { DeliveryMonitor } from "./webhooks/monitor.ts";
 
 /** `kruntimes gateway` serves functions, sessions and tasks to programs outside the cluster. All replicas are active. */
 export async function main(args: readonly string[]): Promise<void> {
@@ -30,11 +31,13 @@ export async function main(args: readonly string[]): Promise<void> {
   const { installation } = flags;
   const link = tlsLink({ client, ...ports, installation, caller: "gateway", replica, signal: shutdown });
   const router = new FunctionRouter({ ...ports, client, link, installation, replica });
+  const deliveryMonitor = new DeliveryMonitor(ports);
   let gateway: GatewayServer | undefined;
   const probes = await component.serveProbes({
     notReady: () => (gateway === undefined ? "the list of ready functions has not synced yet" : undefined),
     metrics: () => [
       ...router.metrics.collect(),
+      deliveryMonitor.metric("gateway"),
       single("kruntimes_gateway_requests", "gauge", "Number of requests in progress.", gateway?.requestsInFlight ?? 0),
     ],
   });
@@ -68,6 +71,8 @@ export async function main(args: readonly string[]): Promise<void> {
     host: "::",
     pair: component.initialPair,
     allowedOrigins: flags.allowedOrigins,
+    deliveryLimits: flags.deliveryLimits,
+    deliveryMonitor,
     portSite: portServer?.site,
   });
   gateway = running;

@@ -63,7 +63,10 @@ export async function startLocalGateway(
   );
   started.defer(() => e2b.close());
   const receiver = await startWhereItWas(known?.data?.["receiver.url"], (port) =>
-    serveReceiver({ ...deps, secretOf: (...names) => webhookSecret(client, ...names) }, { port, host: common.host }),
+    serveReceiver(
+      { ...deps, acceptToken: true, secretOf: (...names) => webhookSecret(client, ...names) },
+      { port, host: common.host },
+    ),
   );
   started.defer(() => receiver.close());
   const data = {

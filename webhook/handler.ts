@@ -1,5 +1,5 @@
 import type { Clock, Logger } from "#kube/ports.ts";
-import type { HttpAnswer, HttpRequest } from "#process/http-server.ts";
+import type { HttpAnswer } from "#process/http-server.ts";
 import type { Metric } from "#process/metrics.ts";
 import { errorMessage } from "#util/error-message.ts";
 import {
@@ -20,9 +20,14 @@ export interface HandlerDeps extends ReviewDeps {
   readonly logger: Logger;
 }
 
+export interface ReviewRequest {
+  /** An AdmissionReview as JSON. */
+  readonly body: string;
+}
+
 export interface Handler {
   /** Handles `POST /validate`. */
-  handle(request: Pick<HttpRequest, "body">): Promise<HttpAnswer>;
+  handle(request: ReviewRequest): Promise<HttpAnswer>;
   metrics(): readonly Metric[];
 }
 

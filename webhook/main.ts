@@ -1,12 +1,12 @@
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
+import { serveBuffering } from "#process/buffering-server.ts";
 import type { CertificateUse } from "#process/certificate-expiry.ts";
-import { serveHttp } from "#process/http-server.ts";
 import { servingComponent } from "#process/serving-component.ts";
 import { parseFlags } from "./flags.ts";
 import { createHandler } from "./handler.ts";
 import { liveLookups } from "./lookups.ts";
-import { mutatingRoutes } from "./mutate.ts";
+import { addReviewRoutes } from "./routes.ts";
 
 /** An API server sends an object of at most 3 MiB and, for an update, the old object as well. */
 const maxBodyBytes = 8 * 1024 * 1024;
@@ -42,14 +42,15 @@ export async function main(args: readonly string[]): Promise<void> {
     clock,
     logger,
   });
-  const reviews = await serveHttp({
+  const reviews = await serveBuffering({
     port: flags.port,
     logger,
     tls: component.initialPair,
     maxBodyBytes,
     bodyBudgetBytes,
     connections,
-    routes: { "POST /validate": (request) => handler.handle(request), ...mutatingRoutes(flags.controller) },
+    routes: (server) => addReviewRoutes(server, handler, flags.controller),
+    notFound: "no route matches; use POST /validate, /submitter or /trim",
   });
   const probes = await component.serveProbes({
     notReady: () => undefined,

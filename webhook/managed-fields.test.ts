@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { mutatingRoutes } from "./mutate.ts";
+import { mutatingHandlers } from "./mutate.ts";
 
-const trim = mutatingRoutes("controller")["POST /trim"];
+const trim = mutatingHandlers("controller").trim;
 
 const written = { manager: "kubectl-create", operation: "Update" };
 const applied = { manager: "kubectl", operation: "Apply" };

@@ -1,22 +1,23 @@
 import { labels } from "#api/labels.ts";
-import type { HttpAnswer, HttpRequest } from "#process/http-server.ts";
+import type { HttpAnswer } from "#process/http-server.ts";
 import { MalformedReviewError, patchResponse, readReview } from "./admission-review.ts";
 import type { Review } from "./check.ts";
+import type { ReviewRequest } from "./handler.ts";
 import { recordRequester } from "./requester.ts";
 import { type Mutation, recordSubmitter } from "./submitter.ts";
 
-type Route = (request: Pick<HttpRequest, "body">) => HttpAnswer;
+type MutatingHandler = (request: ReviewRequest) => HttpAnswer;
 
 /**
- * Returns the routes of the mutating webhooks, which never reject an object. `/trim` also records the submitter, so that
+ * Returns the handlers of the mutating webhooks, which never reject an object. `/trim` also records the submitter, so that
  * creating a Run needs only one call.
  *
  * @param controller the user name of the controller
  */
-export function mutatingRoutes(controller: string): Record<"POST /submitter" | "POST /trim", Route> {
+export function mutatingHandlers(controller: string): Record<"submitter" | "trim", MutatingHandler> {
   return {
-    "POST /submitter": route((review) => recordIdentity(review, controller)),
-    "POST /trim": route((review) => {
+    submitter: handlerOf((review) => recordIdentity(review, controller)),
+    trim: handlerOf((review) => {
       const { patch, warnings } = recordIdentity(review, controller);
       return { patch: [...trimManagedFields(review), ...patch], warnings };
     }),
@@ -38,7 +39,7 @@ function labelTrial({ kind, operation, object }: Review): readonly object[] {
   return [{ op: "add", path: "/metadata/labels", value: { ...metadata.labels, [labels.trial]: "true" } }];
 }
 
-function route(mutate: (review: Review) => Mutation): Route {
+function handlerOf(mutate: (review: Review) => Mutation): MutatingHandler {
   return ({ body }) => {
     try {
       const parsed = readReview(body);

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { applyJsonPatch, parseJsonPatch } from "#apiserver/patch/json-patch.ts";
-import { mutatingRoutes } from "./mutate.ts";
+import { mutatingHandlers } from "./mutate.ts";
 
-const routes = mutatingRoutes("controller");
+const routes = mutatingHandlers("controller");
 const submitter = "kruntimes.io/submitter";
 const group = "kruntimes.io/share-group";
 
@@ -18,7 +18,7 @@ interface Request {
 /** Returns the metadata after the webhook's patch, and the webhook's warnings. */
 function admit(
   metadata: object | null,
-  { user = "alice", kind = "Run", old, specs, route = "POST /submitter" }: Request = {},
+  { user = "alice", kind = "Run", old, specs, route = "submitter" }: Request = {},
 ) {
   const request = {
     uid: "u",
@@ -43,7 +43,7 @@ test.each(["Run", "Function", "WorkflowRun"])("a new %s records the user who cre
 
 test("one call removes managedFields and records the submitter", () => {
   const metadata = { managedFields: [{ operation: "Update" }], annotations: { note: "kept" } };
-  expect(admit(metadata, { route: "POST /trim" })).toEqual({
+  expect(admit(metadata, { route: "trim" })).toEqual({
     metadata: { annotations: { note: "kept", [submitter]: "alice" } },
   });
 });

@@ -280,17 +280,26 @@ gateway:
       # PEM certificate of the CA that signed the certificate. Set this if clients do not already trust that CA.
       caBundle: ""
 
-# A receiver starts Workflows for webhooks that are signed with `X-Hub-Signature-256`. See docs/concepts/webhooks.md.
+# A receiver starts Workflows for webhooks from senders that know a shared secret. See docs/concepts/webhooks.md.
 receiver:
   # The existing namespaces that get a receiver, for example `{ my-team: { workflows: [build] } }`. `workflows` lists the Workflows
   # that the receiver can start. `secretName` (default `webhook-secrets`) names a Secret with a key for each Workflow. To serve
-  # HTTPS, set `tlsSecretName` to a `kubernetes.io/tls` Secret.
+  # HTTPS, set `tlsSecretName` to a `kubernetes.io/tls` Secret. With `acceptToken: true`, a sender can send the secret as a token
+  # instead of signing with it.
   namespaces: {}
   <<: *component
   # Resource requests and limits of each replica.
   resources:
     requests: { cpu: 10m, memory: 96Mi }
     limits: { memory: 512Mi }
+
+# Rate limits for webhook deliveries. Each replica of the gateway applies them to each user, and each replica of a receiver to each
+# Workflow. A burst can use the limit of 10 seconds at once.
+deliveryLimits:
+  # Deliveries per second, including those that are skipped.
+  deliveriesPerSecond: 200
+  # Deliveries per second that start a run.
+  runsPerSecond: 10
 
 # The agent runs in every Runtime Pod. Changing these values replaces all Pods of all Runtimes. The old Pods are drained first.
 agent:

@@ -15,7 +15,12 @@ export const DeliveryResult = Closed({
 });
 export type DeliveryResult = Infer<typeof DeliveryResult>;
 
-export const statusCodeOf = ({ result }: DeliveryResult): number => (result === "Started" ? 201 : 200);
+interface DeliverDeps {
+  readonly client: Client;
+  readonly clock: Clock;
+  /** Called with the namespace and the name of a run before it is created. Throws to reject the delivery. */
+  readonly admitRun: (run: string) => void;
+}
 
 /**
  * Starts the run of a delivery, and resolves when it is stored. The run's name follows from the delivery's key, so the API server
@@ -23,13 +28,14 @@ export const statusCodeOf = ({ result }: DeliveryResult): number => (result === 
  *
  * @throws StatusError
  */
-export async function deliver(delivery: Delivery, client: Client, clock: Clock): Promise<DeliveryResult> {
+export async function deliver(delivery: Delivery, { client, clock, admitRun }: DeliverDeps): Promise<DeliveryResult> {
   const ref = { namespace: delivery.namespace, name: delivery.workflow };
   const workflow = await client.of(workflows).get(ref).catch(rethrowForSender);
   const decision = decideDelivery(workflow, delivery, clock.now());
   if (decision.kind === "skip") return { result: "Skipped", message: decision.message };
   const { run } = decision;
   const workflowRun = run.metadata.name;
+  admitRun(`${delivery.namespace}/${workflowRun}`);
   try {
     await client.of(workflowRuns).create(run);
     return { result: "Started", workflowRun };

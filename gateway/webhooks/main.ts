@@ -6,16 +6,18 @@ import { createLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { apiAccess } from "#process/api-access.ts";
 import { followKeyPair, readKeyPair } from "#process/certificate-files.ts";
 import { untilAborted } from "#process/component.ts";
-import { componentFlags, neededFlag, parseStrings, portFlag, servingFlagNames } from "#process/flags.ts";
+import { choiceFlag, componentFlags, neededFlag, parseStrings, portFlag, servingFlagNames } from "#process/flags.ts";
 import { serveHttp } from "#process/http-server.ts";
-import { by } from "#process/metrics.ts";
 import { probeRoutes } from "#process/probes.ts";
 import { lingerMs } from "#process/server-limits.ts";
 import { shutdownSignal } from "#process/signals.ts";
-import { deliveryResults, type ReceiverDeps, serveReceiver } from "./receiver.ts";
+import { DeliveryMonitor } from "./monitor.ts";
+import { deliveryLimitFlagNames, deliveryLimitFlags } from "./rate-limiter.ts";
+import { type ReceiverDeps, serveReceiver } from "./receiver.ts";
 
 function parseFlags(args: readonly string[]) {
-  const values = parseStrings("receiver", [...servingFlagNames, "namespace", "workflows", "secrets-dir"], args);
+  const ownFlagNames = ["namespace", "workflows", "secrets-dir", "accept-token"] as const;
+  const values = parseStrings("receiver", [...servingFlagNames, ...deliveryLimitFlagNames, ...ownFlagNames], args);
   const required = (name: keyof typeof values) => neededFlag("receiver", name, values[name]);
   const hasTls = (values["tls-cert-file"] ?? values["tls-key-file"]) !== undefined;
   return {
@@ -23,18 +25,20 @@ function parseFlags(args: readonly string[]) {
     probePort: portFlag("receiver", "probe-port", values["probe-port"] ?? "8080"),
     workflows: required("workflows").split(","),
     secretsDir: required("secrets-dir"),
+    acceptToken:
+      choiceFlag("receiver", "accept-token", values["accept-token"] ?? "false", ["true", "false"]) === "true",
+    deliveryLimits: deliveryLimitFlags("receiver", values),
     certificate: hasTls ? { cert: required("tls-cert-file"), key: required("tls-key-file") } : undefined,
   };
 }
 
-/** `kruntimes receiver` starts certain Workflows of one namespace for signed webhooks. All replicas are active. */
+/** `kruntimes receiver` starts certain Workflows of one namespace for webhooks. All replicas are active. */
 export async function main(args: readonly string[]): Promise<void> {
   const { certificate, ...flags } = parseFlags(args);
   const logger = createLogger("receiver", flags.logLevel);
   const ports = { clock: systemClock, random: systemRandom, logger };
   const signal = shutdownSignal(logger);
-  // Prometheus misses the first increase of a counter that does not start at 0.
-  const results = Object.fromEntries(deliveryResults.map((result) => [result, 0]));
+  const deliveryMonitor = new DeliveryMonitor(ports);
   const deps: ReceiverDeps = {
     ...ports,
     client: createClient(httpTransport({ ...apiAccess(process.env), ...ports, userAgent: "kruntimes-receiver" })),
@@ -45,16 +49,14 @@ export async function main(args: readonly string[]): Promise<void> {
         error.code === "ENOENT" ? "" : Promise.reject(error),
       );
     },
-    onResult(result) {
-      results[result] = (results[result] ?? 0) + 1;
-    },
+    acceptToken: flags.acceptToken,
+    deliveryLimits: flags.deliveryLimits,
+    deliveryMonitor,
   };
   const tls = certificate && (await readKeyPair(certificate));
   const server = await serveReceiver(deps, { port: flags.port, ...(tls && { tls }) });
   if (certificate && tls) void followKeyPair(certificate, tls, server.useKeyPair, { ...ports, signal });
-  const metrics = () => [
-    by("result", "kruntimes_receiver_deliveries_total", "counter", "Number of webhook deliveries.", results),
-  ];
+  const metrics = () => [deliveryMonitor.metric("receiver")];
   const routes = probeRoutes({ notReady: () => undefined, metrics });
   const probes = await serveHttp({ port: flags.probePort, logger, routes });
   logger.info("serving", { port: server.port, probePort: probes.port });

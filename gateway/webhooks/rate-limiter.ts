@@ -1,28 +1,75 @@
 import type { Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { UsageError } from "#process/flags.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 
-const perSecond = 10;
-const burst = 100;
+/** The limits of one replica for each sender. */
+export interface DeliveryLimits {
+  /** All deliveries, including those that are skipped. Each costs a read from the API server. */
+  readonly deliveriesPerSecond: number;
+  /** The deliveries that start a run. */
+  readonly runsPerSecond: number;
+}
 
-/** Limits the deliveries of each authenticated sender with a token bucket. */
+export const defaultDeliveryLimits: DeliveryLimits = { deliveriesPerSecond: 200, runsPerSecond: 10 };
+
+/** A sender can use the limit of this many seconds at once. */
+const burstSeconds = 10;
+
+export const deliveryLimitFlagNames = ["deliveries-per-second", "runs-per-second"] as const;
+type FlagName = (typeof deliveryLimitFlagNames)[number];
+
+export function deliveryLimitFlags(component: string, values: Partial<Record<FlagName, string>>): DeliveryLimits {
+  function rate(name: FlagName, fallback: number): number {
+    const value = values[name] ?? String(fallback);
+    if (/^[1-9]\d{0,4}$/.test(value)) return Number(value);
+    throw new UsageError(component, `--${name}=${value} is invalid; use a whole number from 1 to 99999`);
+  }
+  return {
+    deliveriesPerSecond: rate("deliveries-per-second", defaultDeliveryLimits.deliveriesPerSecond),
+    runsPerSecond: rate("runs-per-second", defaultDeliveryLimits.runsPerSecond),
+  };
+}
+
+/** Limits the deliveries of each authenticated sender with token buckets. Its methods throw a StatusError 429. */
 export class DeliveryRateLimiter {
   readonly #clock: Clock;
-  readonly #buckets = new BoundedMap<string, { readonly tokens: number; readonly time: number }>(4096);
+  readonly #limits: DeliveryLimits;
+  readonly #buckets = new BoundedMap<string, { readonly tokens: number; readonly time: number }>(8192);
+  readonly #recentRuns = new BoundedMap<string, true>(10_000);
+  readonly #recentSignatures = new BoundedMap<string, true>(10_000);
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, limits: DeliveryLimits = defaultDeliveryLimits) {
     this.#clock = clock;
+    this.#limits = limits;
   }
 
-  /** @throws StatusError 429 */
-  take(sender: string): void {
+  /** Anyone who has captured a signed delivery can repeat it, so a known signature counts against a separate, lower limit. */
+  admitDelivery(sender: string, signature?: string): void {
+    const isRepeated = signature !== undefined && this.#recentSignatures.has(signature);
+    if (isRepeated) this.#take(sender, "repeated deliveries", "runsPerSecond");
+    else this.#take(sender, "deliveries", "deliveriesPerSecond");
+    if (signature !== undefined) this.#recentSignatures.set(signature, true);
+  }
+
+  /** A run counts only once, so duplicates do not use up the limit for new events. */
+  admitRun(sender: string, run: string): void {
+    if (!this.#recentRuns.has(run)) this.#take(sender, "new runs", "runsPerSecond");
+    this.#recentRuns.set(run, true);
+  }
+
+  #take(sender: string, what: string, limit: keyof DeliveryLimits): void {
+    const perSecond = this.#limits[limit];
+    const burst = perSecond * burstSeconds;
+    const bucket = `${what}/${sender}`;
     const time = this.#clock.monotonic();
-    const last = this.#buckets.get(sender) ?? { tokens: burst, time };
+    const last = this.#buckets.get(bucket) ?? { tokens: burst, time };
     const tokens = Math.min(burst, last.tokens + ((time - last.time) * perSecond) / 1000);
     if (tokens < 1) {
-      const message = `the limit of ${perSecond} deliveries per second was exceeded; send the delivery again later`;
+      const advice = `send the delivery again later, or raise the Helm value deliveryLimits.${limit}`;
+      const message = `the limit of ${perSecond} ${what} per second was exceeded; ${advice}`;
       throw new StatusError(failure(429, "TooManyRequests", message), 1000);
     }
-    this.#buckets.set(sender, { tokens: tokens - 1, time });
+    this.#buckets.set(bucket, { tokens: tokens - 1, time });
   }
 }

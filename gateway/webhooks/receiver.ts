@@ -1,116 +1,82 @@
-/** Accepts webhooks from senders that sign the body, and creates their runs with the receiver's permissions. */
-import { createHmac, timingSafeEqual } from "node:crypto";
+/** Accepts webhooks from senders that know a Workflow's secret, and creates their runs with the receiver's permissions. */
 import type { KubeDeps } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import {
-  type HttpAnswer,
-  type RawHttpRequest,
-  type RetiringServer,
-  type ServeOptions,
-  serveHttp,
-} from "#process/http-server.ts";
+import { type BufferingServerOptions, bodyOf, type RetiringServer, serveBuffering } from "#process/buffering-server.ts";
+import { addRoute } from "#process/routes.ts";
+import { failureSender } from "#serving/failures.ts";
 import { defaultLimits } from "#serving/limits.ts";
-import { BoundedMap } from "#util/bounded-map.ts";
-import { type DeliveryResult, deliver, statusCodeOf } from "./deliver.ts";
-import { DeliveryRateLimiter } from "./rate-limiter.ts";
+import { healthRoute } from "../server.ts";
+import { authenticate, minSecretLength } from "./authenticate.ts";
+import { type DeliveryResult, deliver } from "./deliver.ts";
+import type { Delivery } from "./delivery.ts";
+import { addDeliveryRoute } from "./delivery-route.ts";
+import { DeliveryMonitor } from "./monitor.ts";
+import { type DeliveryLimits, DeliveryRateLimiter } from "./rate-limiter.ts";
 
 export interface ReceiverDeps extends Pick<KubeDeps, "client" | "clock" | "logger"> {
   /** Returns the secret of a Workflow, or undefined if the receiver may not start that Workflow. */
   secretOf(namespace: string, workflow: string): Promise<string | undefined>;
-  /** Called with one of the {@link deliveryResults} for each request. */
-  onResult?(result: string): void;
+  /** Whether a sender can send the secret as a token instead of signing with it. Defaults to false. */
+  readonly acceptToken?: boolean;
+  readonly deliveryLimits?: DeliveryLimits;
+  readonly deliveryMonitor?: DeliveryMonitor;
 }
-
-const failureResults: Readonly<Record<number, string>> = {
-  400: "BadRequest",
-  401: "Unauthorized",
-  403: "Forbidden",
-  404: "NotFound",
-  413: "RequestEntityTooLarge",
-  422: "Invalid",
-  429: "TooManyRequests",
-  503: "ServiceUnavailable",
-};
-const failureResult = (status: number): string => failureResults[status] ?? "InternalError";
-
-export const deliveryResults = ["Started", "Duplicate", "Skipped", ...Object.values(failureResults), "InternalError"];
-
-const pathPattern = /^\/v1\/namespaces\/([a-z0-9-]{1,63})\/workflows\/([a-z0-9][a-z0-9.-]{0,252})\/webhook\/?$/;
-
-/** One captured delivery is enough to guess a short secret offline. */
-const minSecretLength = 16;
 
 export function serveReceiver(
   deps: ReceiverDeps,
-  address: Pick<ServeOptions, "port" | "host" | "tls">,
+  address: Pick<BufferingServerOptions, "port" | "host" | "tls">,
 ): Promise<RetiringServer> {
-  return serveHttp({
+  const { logger, deliveryMonitor: monitor = new DeliveryMonitor(deps) } = deps;
+  const receive = createReceiver(deps);
+  return serveBuffering({
     ...address,
-    logger: deps.logger,
-    routes: { "GET /healthz": () => ({ status: 200, body: "ok\n" }) },
-    fallback: createReceiver(deps),
-    onFailure: (status) => deps.onResult?.(failureResult(status)),
+    logger,
+    routes(server) {
+      addRoute(server, healthRoute, (_, reply) => reply.send("ok\n"));
+      addDeliveryRoute(server, { monitor }, (request) => {
+        const { params, raw } = request;
+        return receive({
+          namespace: params.namespace,
+          workflow: params.name,
+          headers: raw.headers,
+          body: bodyOf(request),
+        });
+      });
+    },
+    notFound: "no route matches; use POST /v1/namespaces/NAMESPACE/workflows/NAME/webhook",
+    sendFailure: failureSender("the receiver", defaultLimits, logger),
     maxBodyBytes: defaultLimits.bodyBytes,
+    connections: 512,
     // The part for small bodies is enough for all connections, so unsigned uploads that never finish cannot use it up.
-    bodyBudgetBytes: 64 * defaultLimits.bodyBytes,
+    bodyBudgetBytes: 128 * defaultLimits.bodyBytes,
   });
 }
 
-export function createReceiver(deps: ReceiverDeps): (request: RawHttpRequest) => Promise<HttpAnswer> {
-  const { client, clock, logger } = deps;
-  const limiter = new DeliveryRateLimiter(clock);
-  const recentSignatures = new BoundedMap<string, true>(10_000);
+type Request = Pick<Delivery, "namespace" | "workflow" | "headers" | "body">;
 
-  async function receive({ method, path, headers, body }: RawHttpRequest): Promise<DeliveryResult> {
-    const [, namespace, workflow] = pathPattern.exec(path) ?? [];
-    if (method !== "POST" || namespace === undefined || workflow === undefined)
-      throw notFound("no route matches; use POST /v1/namespaces/NAMESPACE/workflows/NAME/webhook");
-    const secret = (await deps.secretOf(namespace, workflow))?.trim();
-    if (secret === undefined) {
-      const advice =
-        "add its key to the Secret (webhook-secrets by default), and on Kubernetes list it in the Helm value receiver.namespaces";
-      throw notFound(`the receiver is not set up for Workflow ${namespace}/${workflow}; ${advice}`);
-    }
-    if (secret.length < minSecretLength) {
-      const message = `the receiver's Secret needs the key "${workflow}" with at least ${minSecretLength} characters`;
-      throw new StatusError(failure(503, "ServiceUnavailable", message));
-    }
-    const signature = String(headers["x-hub-signature-256"]).toLowerCase();
-    verifySignature(body, signature, secret);
-    // Neither unsigned nor replayed requests may use up the rate for new events.
-    limiter.take(`${namespace}/${workflow}/${recentSignatures.has(signature) ? "repeated" : "new"}`);
-    recentSignatures.set(signature, true);
-    try {
-      return await deliver({ namespace, workflow, authentication: "signature", headers, body }, client, clock);
-    } catch (error) {
-      logger.warn("a signed delivery failed", { namespace, workflow, error });
-      throw error;
-    }
-  }
-
+/** Returns a function that authenticates a request and delivers it. The function throws a StatusError for a rejected request. */
+export function createReceiver(deps: ReceiverDeps): (request: Request) => Promise<DeliveryResult> {
+  const { client, clock, acceptToken = false } = deps;
+  const limiter = new DeliveryRateLimiter(clock, deps.deliveryLimits);
   return async (request) => {
-    const type = "application/json";
-    try {
-      const result = await receive(request);
-      deps.onResult?.(result.result);
-      return { status: statusCodeOf(result), type, body: JSON.stringify(result) };
-    } catch (error) {
-      if (!(error instanceof StatusError)) throw error;
-      deps.onResult?.(failureResult(error.code));
-      const retryAfter = error.retryAfterSeconds;
-      return { status: error.code, type, body: JSON.stringify(error.status), ...(retryAfter && { retryAfter }) };
-    }
+    const secret = await requireSecret(deps, request);
+    const { signature, ...credentials } = authenticate(request, { secret, acceptToken, now: clock.now() });
+    const sender = `${request.namespace}/${request.workflow}`;
+    limiter.admitDelivery(sender, signature);
+    const admitRun = (run: string) => limiter.admitRun(sender, run);
+    return deliver({ ...request, ...credentials }, { client, clock, admitRun });
   };
 }
 
-const notFound = (message: string) => new StatusError(failure(404, "NotFound", message));
-
-/** @throws StatusError 401 */
-function verifySignature(body: Buffer, header: string, secret: string): void {
-  const [, digest] = /^sha256=([0-9a-f]{64})$/.exec(header) ?? [];
-  if (digest && timingSafeEqual(Buffer.from(digest, "hex"), createHmac("sha256", secret).update(body).digest())) return;
-  const message = digest
-    ? "the signature does not match the body; give the sender and the receiver the same secret"
-    : "the request has no valid X-Hub-Signature-256 header; configure a secret in the sender, which must send sha256=HEX";
-  throw new StatusError(failure(401, "Unauthorized", message));
+async function requireSecret(deps: ReceiverDeps, { namespace, workflow }: Request): Promise<string> {
+  const secret = (await deps.secretOf(namespace, workflow))?.trim();
+  if (secret === undefined) {
+    const advice =
+      "add its key to the Secret (webhook-secrets by default), and on Kubernetes list it in the Helm value receiver.namespaces";
+    const message = `the receiver is not set up for Workflow ${namespace}/${workflow}; ${advice}`;
+    throw new StatusError(failure(404, "NotFound", message));
+  }
+  if (secret.length >= minSecretLength) return secret;
+  const message = `the receiver's Secret needs the key "${workflow}" with at least ${minSecretLength} characters`;
+  throw new StatusError(failure(503, "ServiceUnavailable", message));
 }

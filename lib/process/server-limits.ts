@@ -18,6 +18,9 @@ export const serverTimeouts = {
   connectionsCheckingInterval: 5_000,
 } as const satisfies ServerOptions & TlsOptions;
 
+/** A response is aborted if the client reads nothing for this many milliseconds. */
+export const slowestReaderMs = 30_000;
+
 /** The minimum interval between warnings about dropped connections, in milliseconds. */
 const warningIntervalMs = 60_000;
 

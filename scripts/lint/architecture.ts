@@ -90,6 +90,7 @@ export const adapters: readonly string[] = [
   "lib/archive/postgres.ts",
   "lib/archive/sqlite.ts",
   "lib/process/api-access.ts",
+  "lib/process/buffering-server.ts",
   "lib/process/certificate-files.ts",
   "lib/process/http-server.ts",
   "lib/process/server-limits.ts",

@@ -94,7 +94,12 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
         tls: { existingSecret: "gateway", caBundle: given.tls.caBundle },
       },
       agent: { imagePullSecrets: ["registry"], resources: { requests: { cpu: "10m" } } },
-      receiver: { namespaces: { shop: { workflows: ["build"], secretName: "hooks", tlsSecretName: "hooks-tls" } } },
+      receiver: {
+        namespaces: {
+          shop: { workflows: ["build"], secretName: "hooks", tlsSecretName: "hooks-tls", acceptToken: true },
+        },
+      },
+      deliveryLimits: { runsPerSecond: 50 },
       sessions: { requireCreate: true },
       rbac: { aggregateToDefaultRoles: false },
       podDisruptionBudgets: { enabled: false },

@@ -181,7 +181,7 @@ export const plants: Readonly<Record<string, Target>> = {
   "the gateway accepts any token": gatewayRequests({ identify: async () => ({ username: "anyone" }) }),
   "a delivery reports a run that was not stored": deliveries((deps) => async (request) => ({
     ...(await createReceiver(deps)(request)),
-    status: 201,
+    result: "Started",
   })),
   "the E2B API accepts any key": e2bRequests({ authenticate: async () => ({ username: "anyone" }) }),
   "a snapshot's limits are ignored": snapshots((session, bytes) => unpackSnapshot(session, bytes)),

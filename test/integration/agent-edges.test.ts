@@ -4,7 +4,6 @@ import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { listRuns } from "#files/runs.ts";
 import { sleep } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
-import type { HttpRequest } from "#process/http-server.ts";
 import { agentRoutes } from "#runtime/agent/probes.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { timestamp } from "#util/time.ts";
@@ -607,7 +606,7 @@ test.each([
   const drain = { request: async () => "", confirmed: undefined };
   const probe = agentRoutes(agent, drain, { put: 0, open: 0, delete: 0, log: 0 })["GET /readyz"];
   let status: number | undefined;
-  void Promise.resolve(probe?.({} as HttpRequest)).then((answer) => {
+  void Promise.resolve(probe?.()).then((answer) => {
     status = answer?.status;
   });
   await world.until(() => status !== undefined);

@@ -4,12 +4,13 @@ import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { request as httpsRequest } from "node:https";
 import { createInterface } from "node:readline";
+import { Webhook } from "standardwebhooks";
 import { Agent, request } from "undici";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { gatewayAddress } from "#api/gateway-api.ts";
 import { labels } from "#api/labels.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
-import { createReceiver } from "#gateway/webhooks/receiver.ts";
+import { type ReceiverDeps, serveReceiver } from "#gateway/webhooks/receiver.ts";
 import { configMaps, secrets } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
@@ -94,8 +95,13 @@ test("the receiver's process serves TLS, starts only the listed Workflows, and c
   const child = spawn(program, [...args, "receiver", ...flags.split(" ")], { cwd: directory, env });
   onTestFinished(() => void child.kill("SIGKILL"));
   const { port, probePort } = JSON.parse((await once(createInterface(child.stderr), "line"))[0]);
-  async function send(workflow: string, body: string, length = body.length): Promise<number> {
-    const headers = { ...signatureHeader(secret, body), "content-length": length };
+  async function send(
+    workflow: string,
+    body: string,
+    length = body.length,
+    credentials: object = signatureHeader(secret, body),
+  ): Promise<number> {
+    const headers = { ...credentials, "content-length": length };
     const sent = httpsRequest(`https://127.0.0.1:${port}${pathOf(workflow)}`, { method: "POST", headers, ca: cert });
     const [response] = await once(sent.end(body), "response");
     return response.resume().statusCode;
@@ -104,27 +110,80 @@ test("the receiver's process serves TLS, starts only the listed Workflows, and c
   expect(await send("hook", '{"name":"TLS"}'.padEnd(2 ** 20))).toBe(201);
   expect(await send("hook", "", 2 ** 20 + 1)).toBe(413);
   expect(await send("manual", "{}")).toBe(404);
+  expect(await send("hook", "{}", 2, { authorization: `Bearer ${secret}` })).toBe(401);
   const metrics = await (await request(`http://127.0.0.1:${probePort}/metrics`, { dispatcher })).body.text();
-  for (const [result, count] of Object.entries({ Started: 1, RequestEntityTooLarge: 1, NotFound: 1, Invalid: 0 }))
+  for (const [result, count] of Object.entries({
+    Started: 1,
+    RequestEntityTooLarge: 1,
+    NotFound: 1,
+    Unauthorized: 1,
+    Invalid: 0,
+  }))
     expect(metrics).toContain(`kruntimes_receiver_deliveries_total{result="${result}"} ${count}\n`);
 });
 
-/** Returns a function that sends a delivery to a separate receiver, in which no time passes. */
-function senderTo(client = cluster.client, clock = new VirtualClock()) {
-  const receive = createReceiver({ client, clock, logger, secretOf: async () => secret });
-  return (body: string, key = secret) =>
-    receive({ method: "POST", path: pathOf("hook"), body: Buffer.from(body), headers: signatureHeader(key, body) });
+/** Starts a separate receiver, in which no time passes, and returns a function that sends a delivery to it. */
+async function startReceiver(deps: Partial<ReceiverDeps> = {}) {
+  const server = await serveReceiver(
+    { client: cluster.client, clock: new VirtualClock(), logger, secretOf: async () => secret, ...deps },
+    { port: 0, host: "127.0.0.1" },
+  );
+  onTestFinished(() => server.close());
+  return async (body: string, headers: Record<string, string> = signatureHeader(secret, body)) => {
+    const url = `http://127.0.0.1:${server.port}${pathOf("hook")}`;
+    const response = await request(url, { method: "POST", body, headers, dispatcher });
+    const retryAfter = response.headers["retry-after"];
+    return { code: response.statusCode, retryAfter, ...JSON.parse(await response.body.text()) };
+  };
 }
 
-test("the rate is limited, and unsigned or repeated deliveries do not block new events", async () => {
+test("skipped, duplicate, unsigned and replayed deliveries do not use up the limit for new runs", async () => {
   const clock = new VirtualClock();
-  const send = senderTo(cluster.client, clock);
-  for (let n = 0; n <= 100; n++)
-    expect([await send("{}", "wrong"), await send("{}")]).toMatchObject([{ status: 401 }, { status: 200 }]);
-  expect(await send("{}")).toMatchObject({ status: 429, retryAfter: 1 });
-  expect(await send("[]")).toMatchObject({ status: 200 });
-  await clock.advance(100);
-  expect([await send("{}"), await send("{}")]).toMatchObject([{ status: 200 }, { status: 429 }]);
+  const send = await startReceiver({
+    clock,
+    acceptToken: true,
+    deliveryLimits: { deliveriesPerSecond: 5, runsPerSecond: 1 },
+  });
+  const start = (n: number) => send(`{"name":"limited ${n}"}`);
+  const limited = (what: string) => ({ code: 503, retryAfter: "1", message: expect.stringContaining(what) });
+  expect(await start(0)).toMatchObject({ code: 201 });
+  for (let n = 0; n < 10; n++) {
+    expect(await send(`{"skipped":${n}}`)).toMatchObject({ result: "Skipped" });
+    expect(await send('{"name":"limited 0"}', { authorization: `Bearer ${secret}` })).toMatchObject({
+      result: "Duplicate",
+    });
+    expect(await send("{}", {})).toMatchObject({ code: 401 });
+    expect(await start(0)).toMatchObject({ result: "Duplicate" });
+  }
+  expect(await start(0)).toMatchObject(limited("1 repeated deliveries"));
+  for (let n = 1; n < 10; n++) expect(await start(n)).toMatchObject({ code: 201 });
+  expect(await start(10)).toMatchObject(limited("1 new runs"));
+  await clock.advance(1000);
+  expect(await start(10)).toMatchObject({ code: 201 });
+});
+
+test("a flood of skipped deliveries is limited too", async () => {
+  const send = await startReceiver({ deliveryLimits: { deliveriesPerSecond: 1, runsPerSecond: 1 } });
+  for (let n = 0; n < 10; n++) expect(await send(`[${n}]`)).toMatchObject({ code: 200 });
+  expect(await send("[]")).toMatchObject({ code: 503, message: expect.stringContaining("deliveriesPerSecond") });
+});
+
+test("the IDs of Standard Webhooks distinguish events that have the same body", async () => {
+  const key = `whsec_${btoa(secret)}`;
+  const clock = new VirtualClock();
+  const send = await startReceiver({ clock, secretOf: async () => key });
+  const body = '{"name":"standard"}';
+  async function deliver(id: string): Promise<string> {
+    await clock.advance(1000);
+    const time = new Date(clock.now());
+    const headers = {
+      "webhook-id": id,
+      "webhook-timestamp": String(Math.floor(time.getTime() / 1000)),
+      "webhook-signature": new Webhook(key).sign(id, time, body),
+    };
+    return (await send(body, headers)).result;
+  }
+  expect([await deliver("a"), await deliver("b"), await deliver("a")]).toEqual(["Started", "Started", "Duplicate"]);
 });
 
 test("if the API server's response is lost, the sender is asked to repeat the delivery, which is then a duplicate", async () => {
@@ -137,8 +196,10 @@ test("if the API server's response is lost, the sender is asked to repeat the de
       return response;
     },
   });
-  expect(await senderTo(lossy)('{"name":"lost"}')).toMatchObject({ status: 503 });
-  expect((await senderTo()('{"name":"lost"}')).body).toContain("Duplicate");
+  const sendLossy = await startReceiver({ client: lossy });
+  const send = await startReceiver();
+  expect(await sendLossy('{"name":"lost"}')).toMatchObject({ code: 503 });
+  expect(await send('{"name":"lost"}')).toMatchObject({ result: "Duplicate" });
 });
 
 test.each([

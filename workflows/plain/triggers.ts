@@ -1,6 +1,7 @@
 import { type Static, type TProperties, type TSchema, Type } from "@sinclair/typebox";
 import { workflowInputTypes } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { Described } from "#api/schema.ts";
 import { duplicate, invalid } from "#api/validation/rule.ts";
 import { isObject } from "#util/json.ts";
 import { type FieldError, under } from "../field-error.ts";
@@ -17,16 +18,28 @@ const optional = <Keys extends TProperties>(keys: Keys, advice = "") => Type.Par
 /** `cron` and `timezone` come from GitHub, and the other fields from CronJob. */
 const Schedule = Type.Object(
   {
-    cron: Type.String({ maxLength: 256 }),
+    cron: Type.String({
+      description: 'Cron expression with five fields, such as `"0 9 * * MON-FRI"`, or a macro such as `"@daily"`.',
+      maxLength: 256,
+    }),
     ...optional({
-      timeZone: text,
-      timezone: text,
-      startingDeadlineSeconds: Type.Integer({ minimum: 1 }),
-      concurrencyPolicy: oneOf("Allow", "Forbid", "Replace"),
-      suspend: Type.Boolean(),
-      successfulJobsHistoryLimit: count,
-      failedJobsHistoryLimit: count,
-      inputs: mapOf(Type.Unknown()),
+      timeZone: Described(text, "Time zone of the cron expression, such as `Europe/Berlin`. Defaults to UTC."),
+      timezone: Described(text, "Alias for `timeZone`, as GitHub spells it."),
+      startingDeadlineSeconds: Type.Integer({
+        description: "Number of seconds after the scheduled time in which a late run can still start.",
+        minimum: 1,
+      }),
+      concurrencyPolicy: Described(
+        oneOf("Allow", "Forbid", "Replace"),
+        "What happens if the entry's previous run is still active. `Allow` starts another run, `Forbid` waits, and `Replace` stops the previous run.",
+      ),
+      suspend: Type.Boolean({ description: "If true, the entry starts no runs." }),
+      successfulJobsHistoryLimit: Described(count, "Number of successful runs of the entry to keep."),
+      failedJobsHistoryLimit: Described(count, "Number of failed runs of the entry to keep."),
+      inputs: Described(
+        mapOf(Type.Unknown()),
+        "Inputs of the runs, by name. A value can use `run.scheduled-time` or `run.scheduled-date`.",
+      ),
     }).properties,
   },
   closed(),
@@ -34,10 +47,21 @@ const Schedule = Type.Object(
 export type Schedule = Static<typeof Schedule>;
 
 const WebhookTrigger = optional({
-  if: Type.Union([text, Type.Boolean()]),
-  inputs: mapOf(Type.Union([text, Type.Number(), Type.Boolean()])),
-  key: text,
-  duplicateWindow: text,
+  if: Type.Union([text, Type.Boolean()], {
+    description: "Condition under which a delivery starts a run. It can read `body` and `headers`.",
+  }),
+  inputs: Described(
+    mapOf(Type.Union([text, Type.Number(), Type.Boolean()])),
+    "Inputs of the run, by name. Expressions can read `body` and `headers`. A missing field selects the input's default.",
+  ),
+  key: Described(
+    text,
+    "Identifies an event, so that a repeated delivery starts no second run. Expressions can read `body`, and the `headers` that a token or the signature covers.",
+  ),
+  duplicateWindow: Described(
+    text,
+    "Minimum time for which duplicates are recognized, from `1m` to `720h`. Defaults to `24h`.",
+  ),
 });
 export type WebhookTrigger = Static<typeof WebhookTrigger>;
 
@@ -52,12 +76,18 @@ const inputs = mapOf(
 );
 const outputs = mapOf(optional({ value: text, from: text, description: text }));
 
-const On = optional(
+export const On = optional(
   {
-    schedule: Type.Array(Schedule, { maxItems: 16 }),
-    webhook: WebhookTrigger,
-    workflow_dispatch: optional({ inputs }),
-    workflow_call: optional({ inputs, outputs }),
+    schedule: Type.Array(Schedule, { description: "Times at which the Workflow starts a run.", maxItems: 16 }),
+    webhook: Described(WebhookTrigger, "Starts a run for each HTTP request that is delivered to the Workflow."),
+    workflow_dispatch: Described(
+      optional({ inputs }),
+      "GitHub's way to declare inputs. They are merged with `spec.inputs`.",
+    ),
+    workflow_call: Described(
+      optional({ inputs, outputs }),
+      "GitHub's way to declare inputs and outputs. They are merged with `spec.inputs` and `spec.outputs`.",
+    ),
   },
   "schedule, webhook, workflow_dispatch or workflow_call, as described in the workflows guide. For any other event, create a WorkflowRun",
 );

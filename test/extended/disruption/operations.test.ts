@@ -63,8 +63,10 @@ test.runIf(ownCluster)(
     const rules = resolve("charts/kruntimes/monitoring/alerts.yaml");
     const alerts = await readFile(rules, "utf8");
     execFileSync("promtool", ["check", "rules", rules]);
-    // This installation has no archive.
-    for (const [, name = ""] of alerts.matchAll(/kruntimes_(?!archive_)([a-z]\w+?)(?:_bucket|_count)?\b/g))
+    // This installation has no archive, gateway or receiver.
+    for (const [, name = ""] of alerts.matchAll(
+      /kruntimes_(?!archive_|gateway_|receiver_)([a-z]\w+?)(?:_bucket|_count)?\b/g,
+    ))
       expect(served).toContain(name);
     for (const [, name] of alerts.matchAll(/alert: (\w+)/g)) expect(guide).toContain(`| \`${name}\``);
     const values = "metrics.prometheusRule.enabled=true,metrics.dashboard.enabled=true";

@@ -7,7 +7,9 @@ import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { StatusError } from "#kube/transport.ts";
 import { signatureHeader } from "#test/support/signature.ts";
+import { errorMessage } from "#util/error-message.ts";
 import { mutatedText } from "../mutate.ts";
 import { jsonText, mutatedJson } from "../mutate-json.ts";
 import { defineTarget } from "../target.ts";
@@ -37,7 +39,6 @@ const inputs = fc.record({
     },
     { requiredKeys: [] },
   ),
-  path: oneOf("/v1/namespaces/default/workflows/hook/webhook"),
   body: mostly<string | Uint8Array>(mutatedJson(events).map(jsonText), fc.uint8Array()),
   signedWith: mostly(fc.constant(secret), fc.string()),
 });
@@ -52,7 +53,7 @@ export function deliveries(create = createReceiver) {
     outcomes: ["started", "skipped", "rejected"],
     inputs,
     sliceRuns: 150,
-    async check({ webhook, path, body: given, signedWith }) {
+    async check({ webhook, body: given, signedWith }) {
       shared ??= createClient(memoryTransport(server(), clock));
       const client = shared;
       const jobs = { a: { "runs-on": "bash", steps: [{ run: "true" }] } };
@@ -62,20 +63,26 @@ export function deliveries(create = createReceiver) {
       const body = Buffer.from(given);
       const send = (id: string) =>
         receive({
-          method: "POST",
-          path,
+          namespace: metadata.namespace,
+          workflow: metadata.name,
           body,
           headers: { ...signatureHeader(signedWith, body), "idempotency-key": id },
-        });
+        }).then(
+          ({ result, message }) => ({ status: result === "Started" ? 201 : 200, message }),
+          (error: unknown) => ({
+            status: error instanceof StatusError ? error.code : 500,
+            message: errorMessage(error),
+          }),
+        );
       const [first, second] = await Promise.all([send("1"), send("2")]).finally(() =>
         client.of(workflows).delete(metadata),
       );
       const { items } = await client.of(workflowRuns).list({});
       for (const run of items) await client.of(workflowRuns).delete(run.metadata);
       const status = Math.max(first.status, second.status);
-      assert(status < 500, first.body);
+      assert(status < 500, first.message);
       assert.equal(items.length, status === 201 ? 1 : 0);
-      if (status !== 201) assert.match(JSON.parse(first.body).message, /\S/);
+      if (status !== 201) assert.match(first.message ?? "", /\S/);
       if (status >= 400) return "rejected";
       assert.equal(signedWith, secret);
       for (const {

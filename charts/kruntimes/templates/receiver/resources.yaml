@@ -17,6 +17,10 @@
 {{- $release := dict "Name" $.Release.Name "Service" $.Release.Service "Namespace" $namespace }}
 {{- $receiver := dict "root" (dict "Values" $values "Chart" $.Chart "Release" $release) "component" "receiver" }}
 {{- $args := list "--port=8000" "--probe-port=8080" "--secrets-dir=/secrets" (printf "--workflows=%s" (join "," $settings.workflows)) }}
+{{- $args = concat $args (include "kruntimes.deliveryLimitFlags" $ | fromYamlArray) }}
+{{- if $settings.acceptToken }}
+{{- $args = append $args "--accept-token=true" }}
+{{- end }}
 {{- /* Optional, so that a missing Secret in one namespace does not block an upgrade. */}}
 {{- $volumes := list (dict "name" "secrets" "secret" (dict "secretName" ($settings.secretName | default "webhook-secrets") "optional" true)) }}
 {{- $mounts := list (dict "name" "secrets" "mountPath" "/secrets" "readOnly" true) }}

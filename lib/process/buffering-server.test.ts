@@ -1,0 +1,165 @@
+import { Agent, request as httpRequest } from "node:http";
+import { request as httpsRequest } from "node:https";
+import { setImmediate } from "node:timers/promises";
+import { expect, onTestFinished, test } from "vitest";
+import { silentLogger } from "#kube/silent-logger.ts";
+import { type Certificate, makeCertificate } from "#kube/testing/certificates.ts";
+import { eventually } from "#kube/testing/eventually.ts";
+import { begin } from "#test/support/raw-request.ts";
+import { type BufferingServerOptions, bodyOf, type RetiringServer, serveBuffering } from "./buffering-server.ts";
+
+const mebibyte = 1024 * 1024;
+
+async function serve(options: Partial<BufferingServerOptions> = {}): Promise<RetiringServer> {
+  const server = await serveBuffering({
+    routes(app) {
+      app.get("/healthz", () => "ok");
+      app.post("/echo", (request) => bodyOf(request));
+      app.get("/bad", () => Promise.reject(new Error("secret")));
+    },
+    notFound: "use /echo",
+    logger: silentLogger,
+    port: 0,
+    host: "127.0.0.1",
+    maxBodyBytes: mebibyte,
+    bodyBudgetBytes: 4 * mebibyte,
+    connections: 200,
+    ...options,
+  });
+  onTestFinished(() => server.close());
+  return server;
+}
+
+const url = ({ port }: RetiringServer, path: string) => `http://127.0.0.1:${port}${path}`;
+
+async function post(server: RetiringServer, body: string | Uint8Array<ArrayBuffer>): Promise<string> {
+  const response = await fetch(url(server, "/echo?timeout=10s"), { method: "POST", body });
+  return `${response.status} ${await response.text()}`;
+}
+
+test("reads a body of any type up to the limit, and rejects a larger body", async () => {
+  const server = await serve({ maxBodyBytes: 8 });
+  expect(await post(server, "größe")).toBe("200 größe");
+  expect(await post(server, new Uint8Array([97]))).toBe("200 a");
+  expect(await post(server, "123456789")).toBe("413 the request is larger than 8 bytes\n");
+});
+
+test.each([
+  ["/other", 404, "use /echo\n"],
+  ["/%", 400, "'/%' is not a valid url component\n"],
+  ["/bad", 500, "internal error; see the component's log for details\n"],
+])("GET %s fails with %i", async (path, status, message) => {
+  const response = await fetch(url(await serve(), path));
+  expect([response.status, await response.text()]).toEqual([status, message]);
+});
+
+test("unfinished bodies leave capacity for others, and a request over budget is asked to retry", async () => {
+  const server = await serve();
+  const unfinished = `POST /echo HTTP/1.1\r\nhost: a\r\ncontent-length: ${mebibyte}\r\n\r\n${"x".repeat(mebibyte - 1)}`;
+  const held = Array.from({ length: 12 }, () => begin(server.port, unfinished));
+  const answers: string[] = [];
+  for (const { answered } of held) void answered.then((answer) => answers.push(answer));
+  await eventually("all requests beyond the budget are rejected", () => answers.length >= 9);
+  for (const answer of answers) expect(answer).toMatch(/^HTTP\/1\.1 503 .*connection: close.*retry-after: 1/is);
+  expect(await post(server, "small")).toBe("200 small");
+  // Aborted requests free their capacity.
+  for (const { socket } of held) socket.destroy();
+  await eventually("a large body fits again", async () => (await post(server, "x".repeat(mebibyte))).startsWith("200"));
+});
+
+test("rejects a body whose announced size is too large before it arrives", async () => {
+  const server = await serve({ maxBodyBytes: 8 });
+  const { answered } = begin(server.port, "POST /echo HTTP/1.1\r\nhost: a\r\ncontent-length: 9\r\n\r\n");
+  expect(await answered).toMatch(/^HTTP\/1\.1 413 /);
+});
+
+test("at the limit of connections, an unfinished request is closed to free capacity", async () => {
+  const server = await serve({ connections: 2 });
+  const unfinished = begin(server.port, "POST /echo HTTP/1.1\r\nhost: a\r\ncontent-length: 9\r\n\r\n");
+  const { answered } = begin(server.port, "GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n");
+  // An API server keeps its connections for 90 seconds.
+  expect(await answered).toMatch(/^HTTP\/1\.1 200 .*keep-alive: timeout=120/is);
+  expect(await unfinished.answered).toBe("closed");
+});
+
+test("a retiring server responds on an idle connection once more, and asks the client to close it", async () => {
+  const server = await serve();
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  const ask = () =>
+    new Promise((resolve, reject) => {
+      const sent = httpRequest(url(server, "/healthz"), { agent }, (response) => {
+        response.resume().on("close", () => resolve([sent.reusedSocket, response.headers.connection]));
+      });
+      sent.on("error", reject).end();
+    });
+  expect(await ask()).toEqual([false, "keep-alive"]);
+  const retired = server.retire(600_000);
+  await setImmediate();
+  expect(await ask()).toEqual([true, "close"]);
+  await retired;
+});
+
+/** Returns the common name in the server's certificate. */
+function subjectOf(port: number, authority: Certificate): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const request = httpsRequest(
+      { host: "127.0.0.1", port, path: "/healthz", ca: authority.cert, agent: false },
+      (response) => {
+        const { socket } = response as unknown as { socket: { getPeerCertificate(): { subject: { CN: string } } } };
+        resolve(socket.getPeerCertificate().subject.CN);
+        response.resume();
+      },
+    );
+    request.once("error", reject);
+    request.end();
+  });
+}
+
+test("a new certificate is used for new connections", async () => {
+  const authority = makeCertificate("authority");
+  const first = makeCertificate("first", authority);
+  const second = makeCertificate("second", authority);
+  const server = await serve({ tls: first });
+  expect(await subjectOf(server.port, authority)).toBe("first");
+  server.useKeyPair(second);
+  expect(await subjectOf(server.port, authority)).toBe("second");
+});
+
+/** Returns the status or the handshake error that a client with this certificate receives. */
+function answerTo(port: number, authority: Certificate, own?: Certificate): Promise<number | string> {
+  const identity = own === undefined ? {} : { cert: own.cert, key: own.key };
+  return new Promise((resolve) => {
+    const request = httpsRequest(
+      { host: "127.0.0.1", port, path: "/healthz", ca: authority.cert, agent: false, ...identity },
+      (response) => {
+        resolve(response.statusCode ?? 0);
+        response.resume();
+      },
+    );
+    request.once("error", (error) => resolve((error as { code?: string }).code ?? error.message));
+    request.end();
+  });
+}
+
+test("with a client CA, only serves clients that it signed, and the CA can be replaced", async () => {
+  const authority = makeCertificate("authority");
+  const [callers, others] = [makeCertificate("callers"), makeCertificate("others")];
+  const own = makeCertificate("server", authority);
+  const [caller, other] = [makeCertificate("api-server", callers), makeCertificate("api-server", others)];
+  let answered = 0;
+  const reported: unknown[] = [];
+  const server = await serve({
+    routes: (app) => app.get("/healthz", () => `${answered++}`),
+    tls: { ...own, clientCa: callers.cert },
+    logger: { ...silentLogger, info: (message) => void reported.push(message) },
+  });
+  expect(await answerTo(server.port, authority, caller)).toBe(200);
+  expect(await answerTo(server.port, authority)).toMatch(/^(ERR_SSL|ECONNRESET)/);
+  expect(await answerTo(server.port, authority, other)).toMatch(/^(ERR_SSL|ECONNRESET)/);
+  expect(answered).toBe(1);
+  expect(reported).toContain("rejected a client during the TLS handshake");
+  server.useKeyPair({ ...own, clientCa: others.cert });
+  expect(await answerTo(server.port, authority, other)).toBe(200);
+  expect(await answerTo(server.port, authority, caller)).toMatch(/^(ERR_SSL|ECONNRESET)/);
+  expect(answered).toBe(2);
+});

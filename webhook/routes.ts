@@ -1,0 +1,33 @@
+import type { FastifyInstance } from "fastify";
+import { bodyOf } from "#process/buffering-server.ts";
+import type { HttpAnswer } from "#process/http-server.ts";
+import { addRoute, type Route } from "#process/routes.ts";
+import type { Handler, ReviewRequest } from "./handler.ts";
+import { mutatingHandlers } from "./mutate.ts";
+
+/** @param controller the user name of the controller */
+export function addReviewRoutes(server: FastifyInstance, validator: Handler, controller: string): void {
+  function add(
+    name: string,
+    summary: string,
+    handle: (request: ReviewRequest) => HttpAnswer | Promise<HttpAnswer>,
+  ): void {
+    const route = {
+      method: "POST",
+      url: `/${name}`,
+      operationId: name,
+      summary,
+      // The handlers parse the body, because they first check how much memory it would need.
+      rawBody: { description: "An AdmissionReview with a request.", mediaType: "application/json" },
+      responses: { 200: { description: "An AdmissionReview with a response.", mediaType: "application/json" } },
+    } as const satisfies Route;
+    addRoute(server, route, async (request, reply) => {
+      const { status, type = "text/plain; charset=utf-8", body } = await handle({ body: bodyOf(request).toString() });
+      return reply.code(status).type(type).send(body);
+    });
+  }
+  const { submitter, trim } = mutatingHandlers(controller);
+  add("validate", "Validates an object", (request) => validator.handle(request));
+  add("submitter", "Records who submitted an object", submitter);
+  add("trim", "Records who submitted an object, and removes its managedFields", trim);
+}
