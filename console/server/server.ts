@@ -16,6 +16,7 @@ import { ClusterProbe } from "./cluster-probe.ts";
 import { functionLog } from "./function-log.ts";
 import { addFunctionRoutes } from "./function-routes.ts";
 import { withGithubValues } from "./github-titles.ts";
+import { addJobResultRoutes } from "./job-result-routes.ts";
 import { Live, statusOf } from "./live.ts";
 import { LoginCookies } from "./login-cookies.ts";
 import { addObjectRoutes } from "./object-routes.ts";
@@ -112,6 +113,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   addPreviewRoutes(app, callerOf, clock);
   addStartRoutes(app, callerOf);
   addArchiveRoutes(app, callerOf);
+  addJobResultRoutes(app, callerOf);
   addWorkflowRoutes(app, callerOf, clock);
   addFunctionRoutes(app, callerOf);
   addBatchRoutes(app, callerOf, options);

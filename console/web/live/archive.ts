@@ -1,8 +1,8 @@
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { ask, pathTo } from "../browser/api.ts";
-import { after } from "../browser/clock.ts";
+import { after, now } from "../browser/clock.ts";
 import { withQuery } from "../model/paths.ts";
 import { type Objects, useObjects } from "./objects.ts";
 
@@ -12,8 +12,10 @@ interface ArchivedRuns {
   readonly error?: string;
 }
 
-/** The archive cannot be watched, so it is read again at this interval. */
+/** The archive cannot be watched. It is read again after a run has left the cluster or a read has failed, at most this often. */
 const refreshMs = 10_000;
+/** Otherwise it is read at this interval, to notice the runs that were deleted from it. */
+const maxAgeMs = 5 * 60_000;
 /** A search waits until the user has stopped typing. */
 const typingMs = 200;
 
@@ -38,16 +40,24 @@ export function useWorkflowRuns(
   const paths = selectors.map((fieldSelector) =>
     withQuery(pathTo("archive"), { namespace, fieldSelector, limit: String(limit) }),
   );
+  const hasDeparture = useDepartures(live.objects);
   useEffect(() => {
     let isOver = false;
+    let expiresAt = 0;
+    const check = () => {
+      if (hasDeparture.current || now() >= expiresAt) void read();
+      else cancel = after(refreshMs, check);
+    };
     const read = async () => {
+      hasDeparture.current = false;
       const next = await Promise.all(paths.map((path) => ask<ArchivedRuns>("GET", path))).then(
         (pages) => ({ items: pages.flatMap(({ items }) => items), hasMore: pages.some(({ hasMore }) => hasMore) }),
         (error: unknown) => ({ items: [], hasMore: false, error: errorMessage(error) }),
       );
       if (isOver) return;
       setArchive(next);
-      cancel = after(refreshMs, read);
+      expiresAt = "error" in next ? 0 : now() + maxAgeMs;
+      cancel = after(refreshMs, check);
     };
     let cancel = after(archive === undefined ? 0 : typingMs, read);
     return () => {
@@ -61,4 +71,17 @@ export function useWorkflowRuns(
     const objects = new Map([...archived, ...live.objects.values()].map((run) => [run.metadata.uid, run]));
     return { ...live, objects, archive };
   }, [live, archive]);
+}
+
+/** Returns a flag that is set whenever a run leaves the cluster. The caller resets it. */
+function useDepartures(runs: ReadonlyMap<string, WorkflowRun>): { current: boolean } {
+  const hasDeparture = useRef(false);
+  const previous = useRef(runs);
+  useEffect(() => {
+    for (const [key, { metadata }] of previous.current) {
+      if (runs.get(key)?.metadata.uid !== metadata.uid) hasDeparture.current = true;
+    }
+    previous.current = runs;
+  }, [runs]);
+  return hasDeparture;
 }

@@ -24,8 +24,10 @@ import { listPath, objectPath, runPath } from "../model/paths.ts";
 import { runOutcome } from "../model/phases.ts";
 import { parentOf } from "../model/verbs.ts";
 import { ArchiveError } from "../parts/error-message.tsx";
+import { FailureLine } from "../parts/failure-line.tsx";
 import { FilteredList, LinkedFilter, useSetFilter } from "../parts/object-list.tsx";
 import { Phase } from "../parts/phase.tsx";
+import { RetryRuns } from "../parts/retry-runs.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
 import { Commit, TriggerFacts } from "../parts/trigger.tsx";
@@ -71,7 +73,7 @@ interface NameProps {
   readonly isRetried: boolean;
 }
 
-/** Gates and other waits appear below the name, where they are also visible on a phone. */
+/** Failures, gates and other waits appear below the name, where they are also visible on a phone. */
 function Name({ run, gates, waits, isRetried }: NameProps) {
   const { namespace = "", name } = run.metadata;
   const title = run.status?.displayName;
@@ -105,6 +107,7 @@ function Name({ run, gates, waits, isRetried }: NameProps) {
           </small>
         </div>
       )}
+      {run.status?.phase === "Failed" && <FailureLine run={run} />}
       {gate !== undefined && (
         <a class="waits" href={gatePath}>
           {gates.length > 1 ? `${gates.length} gates` : "Gate"}: {gate.message ?? `${gate.job}/${gate.step}`}
@@ -166,6 +169,7 @@ export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
         ...(gates.get(metadata.uid) ?? []).map(({ message }) => message),
       ]}
       hasDates
+      actions={(found) => <RetryRuns runs={found.filter(({ metadata }) => !retried.has(metadata.uid))} />}
       notice={
         list.archive?.hasMore ? (
           <p class="dim">

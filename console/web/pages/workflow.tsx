@@ -2,18 +2,22 @@ import { useMemo, useRef } from "preact/hooks";
 import { useLocation } from "preact-iso";
 import { archiveSelector } from "#api/archive-api.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
-import { isTrial } from "#api/trials.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { WorkflowOutline } from "#console/protocol.ts";
 import { pathTo } from "../browser/api.ts";
 import { useWorkflowRuns } from "../live/archive.ts";
 import { useFetched } from "../live/fetched.ts";
+import type { Objects } from "../live/objects.ts";
 import { newestFirst, otherWaits, retriedRuns, waitingGates } from "../model/list-filters.ts";
 import { listPath, runPath, withQuery } from "../model/paths.ts";
+import { gridRuns } from "../model/run-grid.ts";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ArchiveError, ErrorMessage } from "../parts/error-message.tsx";
 import { LastResult } from "../parts/last-result.tsx";
+import { useSetFilter } from "../parts/object-list.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
-import { plottedRuns, RunPlot } from "../parts/run-plot.tsx";
+import { RetryRuns } from "../parts/retry-runs.tsx";
+import { RunGrid } from "../parts/run-grid.tsx";
 import { Schedule } from "../parts/schedule.tsx";
 import { StartForm } from "../parts/start-form.tsx";
 import { Table } from "../parts/table.tsx";
@@ -27,6 +31,9 @@ interface WorkflowPageProps {
 }
 
 const recentCount = 10;
+
+/** The numbers of runs that the grid can show. The first number is the default. */
+const gridSizes = [30, 100] as const;
 
 /** One Workflow, with its jobs, its recent runs, its schedule and a form that starts it. */
 export function WorkflowPage({ namespace, name }: WorkflowPageProps) {
@@ -55,6 +62,12 @@ function WorkflowDetails({ workflow }: { readonly workflow: Workflow }) {
   const graph = outline.current && <WorkflowGraph jobs={outline.current.jobs} />;
   // A large graph goes last, so that it does not push the runs and the form out of view.
   const isLarge = Object.keys(spec.jobs).length > 8;
+  const { query } = useLocation();
+  const gridSize = gridSizes.find((size) => String(size) === query.runs) ?? gridSizes[0];
+  // The grid omits trials and the runs that were retried later, so it needs more runs than it shows.
+  const list = useWorkflowRuns(namespace, [archiveSelector({ workflow: name })], 2 * gridSize);
+  const runs = [...list.objects.values()].filter((run) => run.spec.workflowRef?.name === name);
+  const order = outline.current?.jobs.map(({ id }) => id) ?? [];
   const invalid = status?.conditions?.find(({ type, status: value }) => type === "Valid" && value === "False");
   return (
     <>
@@ -73,8 +86,10 @@ function WorkflowDetails({ workflow }: { readonly workflow: Workflow }) {
       )}
       {fetched?.error !== undefined && <p class="notice bad">Could not load the jobs: {fetched.error}</p>}
       {!isLarge && graph}
+      <ArchiveError error={list.archive?.error} />
+      {list.synced && <GridSection runs={gridRuns(runs, gridSize)} order={order} size={gridSize} />}
       <div class="workflow-body">
-        <RecentRuns namespace={namespace} name={name} />
+        <RecentRuns namespace={namespace} name={name} list={list} runs={runs} />
         <div>
           <h2>Start a run</h2>
           <StartForm workflow={workflow} />
@@ -97,28 +112,60 @@ function WorkflowDetails({ workflow }: { readonly workflow: Workflow }) {
   );
 }
 
-function RecentRuns({ namespace, name }: WorkflowPageProps) {
-  const { objects, synced, error, archive } = useWorkflowRuns(
-    namespace,
-    [archiveSelector({ workflow: name })],
-    plottedRuns,
+interface GridSectionProps {
+  readonly runs: readonly WorkflowRun[];
+  readonly order: readonly string[];
+  readonly size: number;
+}
+
+function GridSection({ runs, order, size }: GridSectionProps) {
+  const setFilter = useSetFilter();
+  if (runs.length === 0) return null;
+  return (
+    <section class="grid-section" aria-label="Runs and jobs">
+      <div class="head">
+        <h2>Runs and jobs</h2>
+        <div class="actions">
+          <RetryRuns runs={runs} />
+          <select
+            aria-label="Number of runs"
+            value={size}
+            onChange={({ currentTarget }) => setFilter({ runs: currentTarget.value })}
+          >
+            {gridSizes.map((option) => (
+              <option key={option} value={option}>
+                Last {option} runs
+              </option>
+            ))}
+          </select>
+        </div>
+      </div>
+      <RunGrid runs={runs} order={order} />
+    </section>
   );
+}
+
+interface RecentRunsProps extends WorkflowPageProps {
+  /** Also has the runs of other Workflows, whose gates appear on the runs that call them. */
+  readonly list: Objects<WorkflowRun>;
+  readonly runs: readonly WorkflowRun[];
+}
+
+function RecentRuns({ namespace, name, list, runs }: RecentRunsProps) {
+  const { objects, synced, error } = list;
   const all = useMemo(() => [...objects.values()], [objects]);
   const gates = useMemo(() => waitingGates(all), [all]);
   const waits = useMemo(() => otherWaits(all), [all]);
-  const runs = all.filter(({ spec }) => spec.workflowRef?.name === name).sort(newestFirst);
   return (
     <section aria-label="Recent runs">
       <div class="head">
         <h2>Recent runs</h2>
         <a href={withQuery(listPath(namespace, "workflowruns"), { workflow: name })}>View all runs</a>
       </div>
-      <ArchiveError error={archive?.error} />
-      {synced && <RunPlot runs={runs.filter((run) => !isTrial(run))} />}
       {error === undefined ? (
         <Table
           columns={workflowRunColumns(gates, waits, retriedRuns(all)).filter(({ title }) => title !== "Workflow")}
-          rows={synced ? runs.slice(0, recentCount) : []}
+          rows={synced ? runs.toSorted(newestFirst).slice(0, recentCount) : []}
           isComplete={synced}
           empty={synced ? "This Workflow has no runs." : "Loading…"}
         />

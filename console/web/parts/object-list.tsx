@@ -24,6 +24,8 @@ interface Props<T extends KubeObject> {
   /** The controls of additional filters, which `matches` applies. */
   readonly children?: ComponentChildren;
   readonly matches?: (object: T) => boolean;
+  /** Returns the buttons that act on the objects that match the filters. */
+  readonly actions?: (found: readonly T[]) => ComponentChildren;
   /** Shown between the filters and the table. */
   readonly notice?: ComponentChildren;
   /** The advice to show when the list is empty. */
@@ -102,6 +104,7 @@ export function FilteredList<T extends KubeObject>(props: Props<T> & { readonly 
         <span class="dim" role="status">
           {synced ? `${found.length} of ${objects.size}` : `${objects.size} so far…`}
         </span>
+        {props.actions?.(found)}
       </search>
       {props.notice}
       {error === undefined ? (

@@ -1,0 +1,169 @@
+import { useState } from "preact/hooks";
+import { isFromArchive, lookupName } from "#api/archive-api.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { useGridFocus } from "../browser/grid-focus.ts";
+import { runPath } from "../model/paths.ts";
+import { lookOf, runOutcome } from "../model/phases.ts";
+import {
+  failsRun,
+  foldedInstances,
+  type GridCell,
+  type GridRow,
+  maxInstanceRows,
+  scheduledAt,
+  shownInstances,
+} from "../model/run-grid.ts";
+import { localTime, span } from "../model/times.ts";
+import { PhaseSign } from "./phase.tsx";
+
+interface Props {
+  readonly runs: readonly WorkflowRun[];
+  readonly rows: readonly GridRow[];
+}
+
+const dayFormat = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
+const timeFormat = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+
+/** Returns the heading of each column: its day, or its time if the previous column has the same day. */
+function headingsOf(runs: readonly WorkflowRun[]): string[] {
+  const times = runs.map(scheduledAt);
+  const days = times.map((time) => dayFormat.format(time));
+  return days.map((day, column) => (day === days[column - 1] ? timeFormat.format(times[column]) : day));
+}
+
+function durationOf({ status }: WorkflowRun): number | undefined {
+  if (status?.completionTime === undefined) return undefined;
+  const { completionTime, startTime = completionTime } = status;
+  return Math.max(0, Date.parse(completionTime) - Date.parse(startTime));
+}
+
+const outcomeText = (outcome: string, ms: number | undefined): string =>
+  ms === undefined ? outcome : `${outcome} after ${span(ms)}`;
+
+export function GridTable({ runs, rows }: Props) {
+  const focus = useGridFocus();
+  const headings = headingsOf(runs);
+  const longestMs = Math.max(1, ...runs.map((run) => durationOf(run) ?? 0));
+  return (
+    <table aria-label="Jobs by run" {...focus}>
+      <thead>
+        <tr>
+          <th scope="col">Job</th>
+          {runs.map((run, column) => (
+            <RunHeader key={run.metadata.uid} run={run} heading={headings[column]} longestMs={longestMs} />
+          ))}
+        </tr>
+      </thead>
+      {rows.map((row) => (
+        <JobRows key={row.key} runs={runs} job={row} />
+      ))}
+    </table>
+  );
+}
+
+interface RunHeaderProps {
+  readonly run: WorkflowRun;
+  readonly heading: string | undefined;
+  readonly longestMs: number;
+}
+
+function RunHeader({ run, heading, longestMs }: RunHeaderProps) {
+  const { namespace = "", name } = run.metadata;
+  const outcome = runOutcome(run.status);
+  const ms = durationOf(run);
+  const label = [
+    `${name}: ${outcomeText(outcome, ms)}`,
+    run.status?.displayName,
+    `${run.spec.scheduledTime === undefined ? "created" : "scheduled for"} ${localTime(scheduledAt(run))}`,
+    isFromArchive(run) && "archived",
+  ]
+    .filter(Boolean)
+    .join(", ");
+  return (
+    <th scope="col">
+      <a
+        class={lookOf(outcome)}
+        href={runPath(namespace, lookupName(run))}
+        title={label}
+        aria-label={label}
+        tabIndex={-1}
+      >
+        <small>{heading}</small>
+        <span class="duration">{ms !== undefined && <span style={{ height: `${(100 * ms) / longestMs}%` }} />}</span>
+        <PhaseSign phase={outcome} silent />
+      </a>
+    </th>
+  );
+}
+
+function JobRows({ runs, job }: Pick<Props, "runs"> & { readonly job: GridRow }) {
+  const [isExpanded, setExpanded] = useState(false);
+  const total = job.instances.length;
+  const instances = shownInstances(job, isExpanded);
+  const more = total > maxInstanceRows ? `Show ${maxInstanceRows} of ${total}` : `Show all ${total}`;
+  return (
+    <tbody>
+      <Row runs={runs} row={job} />
+      {total > foldedInstances && (
+        <tr key="fold">
+          <th scope="row">
+            <button type="button" aria-expanded={isExpanded} tabIndex={-1} onClick={() => setExpanded(!isExpanded)}>
+              {isExpanded ? "Show fewer" : more} <span class="unseen">instances of {job.label}</span>
+            </button>
+          </th>
+          {runs.map(({ metadata }) => (
+            <td key={metadata.uid} />
+          ))}
+        </tr>
+      )}
+      {instances.map((instance) => (
+        <Row key={instance.key} runs={runs} row={instance} />
+      ))}
+    </tbody>
+  );
+}
+
+function Row({ runs, row }: Pick<Props, "runs"> & { readonly row: GridRow }) {
+  return (
+    <tr>
+      <th scope="row" title={row.label}>
+        <div>
+          <span class="name">{row.title}</span> {row.failures > 0 && <small>{row.failures} failed</small>}
+        </div>
+      </th>
+      {runs.map((run, column) => {
+        const cell = row.cells.get(column);
+        return <td key={run.metadata.uid}>{cell && <JobLink run={run} jobLabel={row.label} cell={cell} />}</td>;
+      })}
+    </tr>
+  );
+}
+
+interface JobLinkProps {
+  readonly run: WorkflowRun;
+  readonly jobLabel: string;
+  readonly cell: GridCell;
+}
+
+function JobLink({ run, jobLabel, cell }: JobLinkProps) {
+  const { namespace = "", name } = run.metadata;
+  const { id, phase, continued, durationMs, failure } = cell;
+  const label = [
+    `${jobLabel} in ${name}: ${outcomeText(phase, durationMs)}`,
+    continued && phase === "Failed" && "The failure did not fail the run",
+    failure?.message,
+  ]
+    .filter(Boolean)
+    .join(". ");
+  return (
+    <a
+      class={failsRun(cell) ? "failed" : undefined}
+      href={runPath(namespace, lookupName(run), id, failure?.step)}
+      title={label}
+      aria-label={label}
+      tabIndex={-1}
+    >
+      <PhaseSign phase={phase} silent />
+    </a>
+  );
+}
