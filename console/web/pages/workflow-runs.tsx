@@ -5,11 +5,9 @@ import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isTrial } from "#api/trials.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
-import type { Permissions } from "#console/protocol.ts";
-import { pathTo } from "../browser/api.ts";
 import { useWorkflowRuns } from "../live/archive.ts";
-import { useFetched } from "../live/fetched.ts";
 import { useObjects } from "../live/objects.ts";
+import { useWaitingForMe } from "../live/waiting-for-me.ts";
 import {
   archiveSelectors,
   hasInput,
@@ -147,19 +145,14 @@ export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
 
   const isForMe = waiting === "me";
   // A called run is left out, because its caller shows the same gates.
-  const needsResume = (run: WorkflowRun) =>
-    (gates.has(run.metadata.uid) || run.status?.phase === "Suspended") && (workflow !== "" || !parentUid(run));
-  const permissionsPath = ({ metadata }: WorkflowRun) => pathTo("rights", metadata.namespace ?? "");
-  const candidates = isForMe ? [...list.objects.values()].filter(needsResume) : [];
-  const permissions = useFetched<Permissions>([...new Set(candidates.map(permissionsPath))]);
-  // A run stays in the list unless the user is known to lack the permission, so that a failed check never hides a gate.
-  const mayResume = (run: WorkflowRun) => permissions.get(permissionsPath(run))?.value?.act !== false;
+  const candidates = isForMe ? [...list.objects.values()].filter((run) => workflow !== "" || !parentUid(run)) : [];
+  const forMe = useWaitingForMe(candidates, gates);
   return (
     <FilteredList<WorkflowRun>
       resource="workflowruns"
       namespace={namespace}
-      list={list}
-      columns={workflowRunColumns(gates, waits, retried)}
+      list={forMe.isLoading ? { ...list, synced: false } : list}
+      columns={workflowRunColumns(isForMe ? forMe.gates : gates, waits, retried)}
       phases={outcomes}
       phaseOf={({ status }) => runOutcome(status)}
       wordsOf={({ metadata, spec, status }) => [
@@ -187,7 +180,7 @@ export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
       matches={(run) =>
         (workflow === "" || run.spec.workflowRef?.name === workflow) &&
         (input === "" || hasInput(run, input)) &&
-        (!isForMe || (needsResume(run) && mayResume(run)))
+        (!isForMe || forMe.runs.has(run))
       }
       empty={
         <>
