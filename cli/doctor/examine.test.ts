@@ -215,3 +215,48 @@ test.each<[string, typeof sound, typeof sound]>([
   expect((await findings(cluster)).join()).toContain(text);
   expect((await findings({ ...cluster, ...fix })).join()).not.toContain(text);
 });
+
+const webhookLabels = { [labels.component]: "webhook" };
+const replicaOn = (nodeName: string, metadata = {}) => ({
+  metadata: { namespace: "kruntimes", labels: webhookLabels, ...metadata },
+  spec: {
+    containers: [],
+    nodeName,
+    nodeSelector: { pool: "system" },
+    tolerations: [{ key: "dedicated", operator: "Exists" }],
+  },
+  status: { conditions: [{ type: "Ready", status: "True" }] },
+});
+const poolNode = (name: string, taint?: string, pool = "system") => ({
+  metadata: { name, labels: { pool } },
+  spec: { taints: taint === undefined ? [] : [{ key: taint, effect: "NoSchedule" }] },
+});
+const together = [replicaOn("n1"), replicaOn("n1")];
+
+test.each<[string, object[], object[], boolean]>([
+  ["share a node beside a free node", together, [poolNode("n2")], true],
+  ["share a node beside a node whose taint they tolerate", together, [poolNode("n2", "dedicated")], true],
+  [
+    "share a node, apart from a deleted one",
+    [...together, replicaOn("n2", { deletionTimestamp: "" })],
+    [poolNode("n2")],
+    true,
+  ],
+  ["are on two nodes", [replicaOn("n1"), replicaOn("n2")], [poolNode("n2")], false],
+  ["share the only node", together, [], false],
+  ["share the only worker node", together, [poolNode("n2", "node-role.kubernetes.io/control-plane")], false],
+  ["share the only node that they select", together, [poolNode("n2", undefined, "gpu")], false],
+])("replicas that %s", async (_, pods, otherNodes, isReported) => {
+  const webhook = {
+    metadata: { name: "kruntimes-webhook", namespace: "kruntimes", labels: webhookLabels },
+    spec: { replicas: 2, template: { metadata: { labels: webhookLabels }, spec: {} } },
+    status: { readyReplicas: 2 },
+  };
+  const found = await findings({
+    "/deployments": { items: [webhook] },
+    "/api/v1/pods": listOf(...pods),
+    "/api/v1/nodes": listOf(poolNode("n1"), ...otherNodes),
+  });
+  const expected = expect.stringContaining("warning spread: all 2 replicas of the webhook are on node n1");
+  expect(found.filter((line) => line.includes(" spread: "))).toEqual(isReported ? [expected] : []);
+});

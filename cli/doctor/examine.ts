@@ -9,6 +9,7 @@ import { clientSubjects, eksAccess, nodeRestrictions } from "./managed.ts";
 import { apiServices, certificates, clocks, components, versions } from "./platform.ts";
 import { saves } from "./saves.ts";
 import { sessionRoles } from "./session-roles.ts";
+import { spread } from "./spread.ts";
 import { kinds, pools, runtimeClasses, storage, webhook } from "./work.ts";
 
 /** Yields all findings, with causes before their effects. If the cluster rejects one check, the other checks still run. */
@@ -21,6 +22,7 @@ export async function* examine(context: CheckContext): AsyncGenerator<Finding & 
     ...(isInstalled && {
       versions,
       components,
+      spread,
       certificates,
       APIServices: apiServices,
       clocks,

@@ -139,23 +139,33 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $values.affinity }}
-      affinity:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      topologySpreadConstraints:
-        {{- if $values.topologySpreadConstraints }}
-        {{- toYaml $values.topologySpreadConstraints | nindent 8 }}
-        {{- else }}
-        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
-        - maxSkew: 1
-          topologyKey: {{ . }}
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              {{- include "kruntimes.selector" $ | nindent 14 }}
-        {{- end }}
-        {{- end }}
+      {{- include "kruntimes.spread" (dict "selector" (include "kruntimes.selector" . | fromYaml) "values" $values) | nindent 6 }}
+{{- end -}}
+
+{{/*
+The affinity and the topology spread constraints of a Pod. Takes a dict: selector (the Pod's labels) and values (the component's values).
+By default, replicas prefer different nodes and zones. These are only preferences, so that one node, or one node with free capacity, is enough.
+Each revision is spread separately, because the old Pods of a rollout would otherwise push the new Pods onto one node.
+*/}}
+{{- define "kruntimes.spread" -}}
+{{- $affinity := deepCopy (.values.affinity | default dict) -}}
+{{- $constraints := .values.topologySpreadConstraints -}}
+{{- if not $constraints -}}
+{{- $replicas := dict "labelSelector" (dict "matchLabels" .selector) "matchLabelKeys" (list "pod-template-hash") -}}
+{{- $nodes := dict "topologyKey" "kubernetes.io/hostname" "maxSkew" 1 "whenUnsatisfiable" "ScheduleAnyway" -}}
+{{- $constraints = list (merge $nodes $replicas) -}}
+{{- /* A node that lacks the label of one constraint is ignored by all of them, so the zones use an affinity rule. */ -}}
+{{- if not $affinity.podAntiAffinity -}}
+{{- $zones := dict "weight" 100 "podAffinityTerm" (merge (dict "topologyKey" "topology.kubernetes.io/zone") $replicas) -}}
+{{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list $zones)) -}}
+{{- end -}}
+{{- end -}}
+{{- with $affinity -}}
+affinity:
+  {{- toYaml . | nindent 2 }}
+{{ end -}}
+topologySpreadConstraints:
+  {{- toYaml $constraints | nindent 2 }}
 {{- end -}}
 
 {{/* ServiceAccount, metrics Service, PodDisruptionBudget and NetworkPolicy of a component. Takes a dict: root, component, and
