@@ -23,7 +23,7 @@ import { jsonEqual } from "#util/json.ts";
 import { autoscale, type SeenScaled } from "./autoscale.ts";
 import { claimsOf } from "./claims.ts";
 import { observeConfinement, withConfinement } from "./confinement.ts";
-import { observeCordons, type PlacedSet, placementOf, splitCordoned, withCordoned } from "./cordon.ts";
+import { isStranded, observeCordons, type PlacedSet, placementOf, splitCordoned, withCordoned } from "./cordon.ts";
 import { markDiskPressure } from "./disk-pressure.ts";
 import { poolEffects } from "./effects.ts";
 import { eventsOf, scalingEventsOf } from "./events.ts";
@@ -274,9 +274,14 @@ export function createRuntimePool(
   }
 
   function withPods(set: ReplicaSet): PlacedSet {
-    // Spreading the object would evaluate its getters.
-    const placed = (pod: Pod) =>
-      Object.assign(usage.poolPod(pod), { placement: placementOf(pod, set, nodes?.get(pod.spec.nodeName ?? "")) });
+    const placed = (pod: Pod) => {
+      const node = nodes?.get(pod.spec.nodeName ?? "");
+      // Spreading the object would evaluate its getters.
+      return Object.assign(usage.poolPod(pod), {
+        placement: placementOf(pod, set, node),
+        isStranded: isStranded(pod, set, node),
+      });
+    };
     return { set, pods: informers.pods.byIndex("owner", set.metadata.uid).map(placed) };
   }
 

@@ -4,7 +4,15 @@ import { leavingCost, settleMs } from "#api/retirement.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
 import { timestamp } from "#util/time.ts";
-import { observeCordons, type PlacedPod, type Placement, placementOf, splitCordoned, withCordoned } from "./cordon.ts";
+import {
+  isStranded,
+  observeCordons,
+  type PlacedPod,
+  type Placement,
+  placementOf,
+  splitCordoned,
+  withCordoned,
+} from "./cordon.ts";
 import { observeEviction } from "./eviction.ts";
 import { observe } from "./observe.ts";
 
@@ -73,6 +81,23 @@ test.each<[string, Node["spec"], Partial<Pod["spec"]>, Placement]>([
   expect(placementOf({ metadata, spec: set.spec.template.spec }, set, { metadata, spec: { ...spec } })).toBe(want);
 });
 
+const unreachable = "node.kubernetes.io/unreachable";
+
+test.each<[string, Node["spec"], Partial<Pod["spec"]>, boolean]>([
+  ["a reachable node", cordoned, {}, false],
+  ["an unreachable node", tainted(unreachable), { tolerations: [{ key: unreachable, effect: "NoExecute" }] }, true],
+  [
+    "an unreachable node that would get its replacement",
+    tainted(unreachable),
+    { tolerations: [{ key: unreachable }] },
+    false,
+  ],
+])("whether a Pod is stranded on %s", (_, spec, template, want) => {
+  const set = replicaSet(1, template);
+  const metadata = { name: "n", uid: "n" };
+  expect(isStranded({ metadata, spec: set.spec.template.spec }, set, { metadata, spec: { ...spec } })).toBe(want);
+});
+
 test("a cordon marks a Pod as draining, and an uncordon removes only that mark", () => {
   const scaledDown = { [annotations.draining]: timestamp(now - 1000) };
   const pods = [
@@ -101,7 +126,7 @@ describe("the size of a pool with cordoned Pods", () => {
 
   test("C1: a replacement starts immediately", () => {
     const pods = [pod("a"), pod("b", { placement: "cordoned" })];
-    expect(plan(2, 2, pods).changes).toEqual([{ kind: "grow", set: replicaSet(2), replicas: 3 }]);
+    expect(plan(2, 2, pods).changes).toMatchObject([{ kind: "grow", set: replicaSet(2), replicas: 3 }]);
   });
 
   test("C1: a Pod with work is never removed, even after the timeout or when its node is uncordoned", () => {
@@ -112,6 +137,13 @@ describe("the size of a pool with cordoned Pods", () => {
     ]) {
       expect(plan(1, 2, [pod("a"), kept]).changes).toEqual([]);
     }
+  });
+
+  test("a stranded Pod is replaced immediately and once, and is left for Kubernetes to evict", () => {
+    const stranded = { ...pod("lost", { ready: false }), isStranded: true };
+    expect(plan(1, 1, [stranded]).changes).toMatchObject([{ kind: "grow", set: replicaSet(1), replicas: 2 }]);
+    expect(plan(1, 2, [stranded, pod("a")])).toEqual({ changes: [] });
+    expect(plan(1, 3, [stranded, empty, pod("a")]).changes).toMatchObject([{ kind: "shrink", pods: [empty.pod] }]);
   });
 
   test("C2: scaling down waits for a cordoned Pod that has work and is not ready", () => {

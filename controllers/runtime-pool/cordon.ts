@@ -1,4 +1,4 @@
-/** Moves a pool's work away from nodes that are about to be drained. */
+/** Moves a pool's work away from nodes that are about to be drained, and replaces the Pods of unreachable nodes. */
 
 import { annotations } from "#api/labels.ts";
 import { settleMs } from "#api/retirement.ts";
@@ -16,9 +16,9 @@ const drainTaints = [unschedulable, "ToBeDeletedByClusterAutoscaler", "karpenter
 
 /** Returns the keys of the taints that announce a drain of the node. */
 export function drainTaintsOf(node: Node | undefined): string[] {
-  const { unschedulable: isCordoned, taints = [] } = node?.spec ?? {};
+  const { unschedulable: hasCordon, taints = [] } = node?.spec ?? {};
   // Kubernetes adds and removes the taint of a cordoned node slightly later than the field changes.
-  return drainTaints.filter((key) => (key === unschedulable ? isCordoned : taints.some((one) => one.key === key)));
+  return drainTaints.filter((key) => (key === unschedulable ? hasCordon : taints.some((one) => one.key === key)));
 }
 
 /**
@@ -30,15 +30,31 @@ export type Placement = "open" | "cordoned" | "pinned";
 export function placementOf(pod: Pod, set: ReplicaSet, node: Node | undefined): Placement {
   const taints = drainTaintsOf(node);
   if (taints.length === 0) return "open";
+  return couldReturn(pod, set, taints) ? "pinned" : "cordoned";
+}
+
+/** Whether a replacement of the Pod could be scheduled to a node that has these taints. */
+function couldReturn(pod: Pod, set: ReplicaSet, taints: readonly string[]): boolean {
   const tolerates = (taint: string) =>
     (pod.spec.tolerations ?? []).some(
       ({ key, effect }) => (key || taint) === taint && (!effect || effect === "NoSchedule"),
     );
-  return set.spec.template.spec.nodeName || taints.every(tolerates) ? "pinned" : "cordoned";
+  return Boolean(set.spec.template.spec.nodeName) || taints.every(tolerates);
 }
+
+const unreachable = "node.kubernetes.io/unreachable";
+
+export const isUnreachable = (node: Node | undefined): boolean =>
+  node?.spec?.taints?.some(({ key }) => key === unreachable) ?? false;
+
+/** Whether the Pod's node is unreachable, and a replacement would start on another node. */
+export const isStranded = (pod: Pod, set: ReplicaSet, node: Node | undefined): boolean =>
+  isUnreachable(node) && !couldReturn(pod, set, [unreachable]);
 
 export interface PlacedPod extends ScaledPod {
   readonly placement: Placement;
+  /** See {@link isStranded}. Such a Pod keeps its work until Kubernetes evicts it, because its node may return. */
+  readonly isStranded?: boolean;
 }
 
 export interface PlacedSet {
@@ -47,6 +63,8 @@ export interface PlacedSet {
 }
 
 const isMarked = ({ pod }: PlacedPod) => pod.metadata.annotations?.[annotations.cordoned] !== undefined;
+
+const isCordoned = (one: PlacedPod) => one.placement === "cordoned" || isMarked(one);
 
 /** Stops new work on the Pods of cordoned nodes, and reverts that when a node is uncordoned. */
 export function observeCordons(pods: readonly PlacedPod[], now: number): Plan {
@@ -69,7 +87,7 @@ export function observeCordons(pods: readonly PlacedPod[], now: number): Plan {
   return { changes };
 }
 
-/** The current ReplicaSet, divided into the Pods that count as replicas and the Pods on cordoned nodes. */
+/** The current ReplicaSet, divided into the Pods that count as replicas and the Pods on cordoned or unreachable nodes. */
 export interface Split {
   readonly actual: PlacedSet;
   /** The ReplicaSet as if the cordoned Pods had never existed. A planner that sees it therefore replaces them. */
@@ -79,7 +97,7 @@ export interface Split {
 
 export function splitCordoned(actual: PlacedSet): Split {
   const { set, pods } = actual;
-  const isAside = (one: PlacedPod) => one.placement === "cordoned" || isMarked(one);
+  const isAside = (one: PlacedPod) => isCordoned(one) || one.isStranded === true;
   const cordoned = livingOf(set, pods).filter(isAside);
   const without = (count: number) => Math.max(0, count - cordoned.length);
   const smaller = {
@@ -114,8 +132,9 @@ export function withCordoned(plan: Plan, { actual, open, cordoned }: Split, time
     plan.changes.length === 0 &&
     actual.pods.filter((one) => !isGone(one)).length === replicas &&
     others.every((one) => isReady(one.pod) && !isLeaving(one));
-  const empty = cordoned.filter(isEmpty);
+  const empty = cordoned.filter(isCordoned).filter(isEmpty);
   if (!isSteady || !mayShrink || empty.length === 0 || !haveDrainedFor(settleMs, empty, time)) return { changes };
   const pods = empty.map(({ pod }) => pod);
-  return { changes: [{ kind: "shrink", set, replicas: replicas - pods.length, pods, onlyIfIdle: true }] };
+  const reason = "the Pods are on a cordoned node, and have no work";
+  return { changes: [{ kind: "shrink", set, replicas: replicas - pods.length, pods, reason, onlyIfIdle: true }] };
 }

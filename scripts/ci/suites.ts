@@ -62,6 +62,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "runtime/agent/storage/**",
   ],
   "long-logs": [...long("long-logs"), "{runtime,runtime/agent}/logs/**", "extension-api/*logs/**"],
+  "power-failure": [...long("power-failure"), "controllers/{runtime-pool,run-recovery}/**", "{kube,lib/agent-link}/**"],
   gvisor: [...long("gvisor"), "{runtime,lib/files,controllers/runtime-pool}/**"],
   clients: [...long("client"), "{sdk,gateway,extension-api,test/clients}/**"],
   functions: [...long("functions"), "**/{function,functions}/**"],
