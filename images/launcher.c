@@ -118,7 +118,17 @@ static void switch_user(int is_executor) {
   }
 }
 
+// The kubeconfig of a step's identity runs this as its credential plugin, because an image need not have cat.
+static int print_file(const char *path) {
+  FILE *file = fopen(path, "r");
+  if (file == NULL) fail(path);
+  for (int byte = getc(file); byte != EOF; byte = getc(file)) putchar(byte);
+  if (ferror(file) || fflush(stdout) != 0) fail(path);
+  return 0;
+}
+
 int main(int count, char **arguments) {
+  if (count == 3 && strcmp(arguments[1], "print") == 0) return print_file(arguments[2]);
   char self[PATH_MAX + 1];
   ssize_t length = readlink("/proc/self/exe", self, PATH_MAX);
   if (length < 0) fail("kruntimes: /proc/self/exe");

@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { podPaths } from "#api/pod-layout.ts";
 import { diskOf } from "#files/direct-disk.ts";
 import { openSystemFiles, SystemFiles } from "#files/system-files.ts";
 import { systemTrees } from "#files/system-trees.ts";
@@ -128,7 +129,13 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
       caches: store && new CacheKeeper({ ...ports, store: store.caches, budgetBytes: flags.cacheBudgetBytes }),
       references: flags.references === undefined ? noReferences : systemReferences(flags.references),
       issuer:
-        flags.identity && new TokenIssuer(flags.identity, { ...access, ...flags.self, transport: client.transport }),
+        flags.identity &&
+        new TokenIssuer(flags.identity, {
+          ...access,
+          ...flags.self,
+          transport: client.transport,
+          printCommand: [`${podPaths.executor}/kruntimes`, "print"],
+        }),
       sink: createStreamSink(process.stdout, keeper?.copy),
       self: flags.self,
       ...(flags.oneRunFile !== undefined && { oneRun: oneRun(flags.oneRunFile) }),

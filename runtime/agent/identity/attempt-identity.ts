@@ -81,11 +81,13 @@ export class AttemptIdentity {
 
   async #renew(issuer: TokenIssuer, signal: AbortSignal): Promise<void> {
     const directory = this.#attempt.layout.identity;
-    const clientFiles = this.#request.audience === undefined ? await issuer.clientFiles(directory) : {};
+    const requestedAt = this.#deps.clock.now();
     const token = await issuer.issue(this.#request, signal);
     this.#mask([token]);
-    // The token comes last, so that a program never has a token that a restarted agent would not mask.
-    for (const [name, text] of Object.entries({ ...clientFiles, ".masks": this.#tokens.join("\n"), token })) {
+    const isForKubernetes = this.#request.audience === undefined;
+    const clientFiles = isForKubernetes ? await issuer.clientFiles(directory, token, requestedAt) : {};
+    // The masks come first, so that a program never has a token that a restarted agent would not mask.
+    for (const [name, text] of Object.entries({ ".masks": this.#tokens.join("\n"), ...clientFiles, token })) {
       signal.throwIfAborted();
       await this.#deps.files.writeFile(`${directory}/${name}`, Buffer.from(text), 0o600);
     }

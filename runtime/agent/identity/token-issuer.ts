@@ -11,6 +11,8 @@ export interface IssuerDeps extends Pick<HttpTransportOptions, "server" | "crede
   readonly transport: Pick<Transport, "request">;
   readonly namespace: string;
   readonly runtime: string;
+  /** The command with which a program's container prints a file. Default: `cat`. */
+  readonly printCommand?: readonly string[];
 }
 
 /** Requests tokens of the ServiceAccount that the Runtime offers to programs. */
@@ -49,18 +51,31 @@ export class TokenIssuer {
     }
   }
 
-  /** Returns the files with which a client reaches the API server, by name. Clients read `tokenFile` again as it is renewed. */
-  async clientFiles(directory: string): Promise<Record<string, string>> {
-    const { server, credentials, namespace } = this.#deps;
+  /**
+   * Returns the files with which a client reaches the API server, by name. The kubeconfig uses a credential plugin, because the
+   * JavaScript client ignores `tokenFile`, and the Python client reads that file only once.
+   *
+   * @param requestedAt when the token was requested, in milliseconds since the epoch. Without it, clients do not cache the token.
+   */
+  async clientFiles(directory: string, token: string, requestedAt = 0): Promise<Record<string, string>> {
+    const { server, credentials, namespace, printCommand = ["cat"] } = this.#deps;
     const name = this.offered.serviceAccountName;
+    const apiVersion = "client.authentication.k8s.io/v1";
+    const expirationTimestamp = new Date(requestedAt + tokenLifetimeSeconds * 1000).toISOString();
+    const credential = { apiVersion, kind: "ExecCredential", status: { token, expirationTimestamp } };
+    const [command, ...args] = [...printCommand, `${directory}/credential.json`];
     const kubeconfig = {
       apiVersion: "v1",
       kind: "Config",
       clusters: [{ name, cluster: { server, "certificate-authority": `${directory}/ca.crt` } }],
-      users: [{ name, user: { tokenFile: `${directory}/token` } }],
+      users: [{ name, user: { exec: { apiVersion, command, args, interactiveMode: "Never" } } }],
       contexts: [{ name, context: { cluster: name, user: name, namespace } }],
       "current-context": name,
     };
-    return { "ca.crt": (await credentials(false)).tls?.ca ?? "", kubeconfig: JSON.stringify(kubeconfig) };
+    return {
+      "ca.crt": (await credentials(false)).tls?.ca ?? "",
+      "credential.json": JSON.stringify(credential),
+      kubeconfig: JSON.stringify(kubeconfig),
+    };
   }
 }
