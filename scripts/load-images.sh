@@ -58,6 +58,9 @@ require_cluster() {
   found=$("$@") && [ -n "$found" ] || fail "could not find the $target cluster \"$cluster\". Start it, or pass --cluster."
 }
 
+# Unlike grep -q, this reads all of its input, so the writer does not fail.
+contains() { grep -F "$1" >/dev/null; }
+
 case $target in
   kind)
     context=kind-${cluster:=${KIND_CLUSTER_NAME:-kind}}
@@ -68,11 +71,31 @@ case $target in
     context=${cluster:=${MINIKUBE_PROFILE:-$(minikube config get profile 2>/dev/null || echo minikube)}}
     require_cluster minikube status --profile "$cluster"
     load_archive() { minikube image load "$1" --profile "$cluster"; }
+    nodes_without() {
+      local nodes node
+      nodes=$(minikube node list --profile "$cluster" | cut -f 1) || return
+      # "image ls" merges the images of all nodes, but it also works with the driver that has no SSH.
+      if [ "$(wc -l <<<"$nodes")" -eq 1 ]; then
+        minikube image ls --format json --profile "$cluster" | tr '}' '\n' | grep -F "\"$1\"" | contains "$2" || echo "$cluster"
+        return
+      fi
+      for node in $nodes; do
+        minikube ssh --profile "$cluster" --node "$node" -- sudo crictl inspecti "$1" </dev/null | contains "$2" || echo "$node"
+      done
+    }
     ;;
   k3d)
     context=k3d-${cluster:=k3s-default}
     require_cluster k3d cluster list "$cluster"
     load_archive() { k3d image import "$1" --cluster "$cluster"; }
+    nodes_without() {
+      local nodes node
+      nodes=$(k3d node list --no-headers | awk -v cluster="$cluster" '$3 == cluster && $2 ~ /^(server|agent)$/ { print $1 }')
+      [ -n "$nodes" ] || return
+      for node in $nodes; do
+        docker exec "$node" crictl inspecti "$1" | contains "$2" || echo "$node"
+      done
+    }
     ;;
   docker-desktop) context=docker-desktop ;;
   archive)
@@ -92,6 +115,17 @@ save_with_buildah() { buildah push --quiet "$1" "docker-archive:$2:$1"; }
 scratch=$(mktemp -d)
 trap "rm -rf '$scratch'" EXIT
 
+# check_nodes IMAGE ARCHIVE: minikube and k3d exit with 0 after a failed import. The image's name is not enough, because a node can
+# have an older image with that name.
+check_nodes() {
+  local id missing
+  id=$(tar -xOf "$2" manifest.json | grep -oE '"Config": *"[^"]*"' | grep -oE '[0-9a-f]{64}') ||
+    fail "could not read the ID of $1 from the archive that $builder wrote."
+  missing=$(nodes_without "$1" "$id") || fail "could not list the nodes of the $target cluster \"$cluster\"."
+  [ -z "$missing" ] || fail "$target reported success, but $1 is missing or outdated on ${missing//$'\n'/, }." \
+    "Check the cluster's free disk space, and run this command again. If Pods use an older image with that name, pass a new --tag."
+}
+
 load_image() {
   local archive
   step "Building $1 for $platform"
@@ -100,6 +134,7 @@ load_image() {
   [ "$target" != docker-desktop ] || return 0
   archive=$scratch/$(basename "${1%:*}").tar
   "save_with_$builder" "$1" "$archive" && load_archive "$archive" || fail "could not load $1. The reason is shown above."
+  [[ ! $target =~ ^(minikube|k3d)$ ]] || check_nodes "$1" "$archive"
   rm -f "$archive"
 }
 for_each_image load_image
