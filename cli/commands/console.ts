@@ -9,6 +9,7 @@ import { type AddCommand, wholeNumber, withExamples } from "./command.ts";
 
 interface Flags extends ClusterFlags {
   readonly port?: number;
+  readonly container?: boolean;
   readonly browser: boolean;
 }
 
@@ -29,14 +30,21 @@ export const addConsole: AddCommand = (parent, env, end) => {
       `port to listen on at 127.0.0.1 (default: ${usualPort}, or a free port if that one is in use)`,
       wholeNumber(1, 65_535),
     )
+    .option(
+      "--container",
+      "listen on all interfaces, so that a container can publish the port on 127.0.0.1 of its host",
+    )
     .option("--no-browser", "print the link without opening a browser")
     .action(async (flags: Flags) => {
       await inCluster(await withLocal(flags, env), env, async ({ client, gateway, server, namespace }) => {
         // Only this command needs a web server.
         const { ownConsole } = await import("#console/server/own-console.ts");
         const { clock, random } = env;
-        const options = { client, gateway, server, namespace, clock, random };
-        const running = await ownConsole(options, flags.port ?? usualPort, flags.port === undefined).catch(refused);
+        const address = flags.container ? "0.0.0.0" : undefined;
+        const options = { client, gateway, server, namespace, address, clock, random };
+        // A container publishes a fixed port.
+        const mayChangePort = flags.port === undefined && !flags.container;
+        const running = await ownConsole(options, flags.port ?? usualPort, mayChangePort).catch(refused);
         env.out.write(`The console for ${server} is available at\n  ${running.link}\nPress Ctrl-C to stop it.\n`);
         if (flags.browser && env.out.isTerminal) env.openInBrowser(running.link);
         await aborted(env.interrupted);

@@ -14,6 +14,8 @@ export interface OwnConsoleOptions extends Introduction {
   readonly client: Client;
   /** Returns the cluster's gateway, with the same user's credentials. It is used if the API server does not serve function calls. */
   readonly gateway?: () => Promise<Gateway>;
+  /** The IP address to listen on. Default: 127.0.0.1. The console still accepts only requests for localhost. */
+  readonly address?: string | undefined;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -24,7 +26,7 @@ export interface OwnConsole extends Console {
 }
 
 /**
- * Starts a single-user console on 127.0.0.1.
+ * Starts a single-user console.
  *
  * @param orOther whether to use another port if this one is taken
  */
@@ -35,7 +37,7 @@ export async function ownConsole(options: OwnConsoleOptions, port: number, orOth
     serveConsole({
       ...options,
       port: on,
-      host: "127.0.0.1",
+      host: options.address ?? "127.0.0.1",
       authenticator: singleUserAuthenticator(options.client, key, options.gateway),
       key: randomBytes(32),
       singleSignOn: undefined,

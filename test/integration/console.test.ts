@@ -8,6 +8,7 @@ import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/integration/browser/many.ts";
+import { freePort } from "#test/support/free-port.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { ConsolePage } from "./support/console-page.ts";
 import { krtHere } from "./support/krt-in-process.ts";
@@ -198,6 +199,26 @@ test("krt console prints a login link and exits on Ctrl-C", async () => {
   expect((await opened.send("GET", "/api/session")).body).toMatchObject({ own: true, namespace });
   interrupt.abort();
   expect(await ended).toMatchObject({ code: 0, err: "" });
+});
+
+test.each([
+  { flags: [], answer: "ECONNREFUSED" },
+  { flags: ["--container"], answer: 421 },
+])("krt console $flags answers $answer on an address other than 127.0.0.1", async ({ flags, answer }) => {
+  const interrupt = new AbortController();
+  const printed = Promise.withResolvers<string>();
+  const out = Object.assign(new Capture(), { write: (text: string | Uint8Array) => printed.resolve(String(text)) });
+  const port = await freePort();
+  const args = ["console", "--no-browser", `--port=${port}`, ...flags];
+  const ended = krtHere(cluster.cluster.kubeconfig, args, { out, interrupted: interrupt.signal });
+  expect(await printed.promise).toContain(`http://127.0.0.1:${port}/#key=`);
+  const received = await fetch(`http://127.0.0.2:${port}/`).then(
+    ({ status }) => status,
+    (error: { cause: { code: string } }) => error.cause.code,
+  );
+  interrupt.abort();
+  await ended;
+  expect(received).toBe(answer);
 });
 
 test("a page that requests something nonexistent gets an error or is disconnected", async () => {

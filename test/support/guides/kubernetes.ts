@@ -172,6 +172,7 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
     reason:
       "it needs PostgreSQL; test/extended/cluster/archive-outage.test.ts and archive-identity.test.ts run these commands",
   })),
+  { page: "docs/getting-started/local-cluster.md", contains: "docker run", reason: "it needs Docker" },
   { page: "docs/operations/rollouts.md", contains: "argocd-cm", reason: "it needs Argo CD" },
   { page: "docs/operations/managed-clusters.md", contains: "oc adm policy", reason: "it needs OpenShift" },
   { page: "docs/operations/performance.md", contains: "npm run bench", reason: "the benchmarks need an idle machine" },
