@@ -9,6 +9,7 @@ import type { Changes, RelayedFrame } from "./socket-schemas.ts";
 
 export type {
   BatchPermissions,
+  DirectoryListing,
   FunctionPermissions,
   GateApproval,
   ItemErrors,

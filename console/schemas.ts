@@ -148,6 +148,14 @@ export const ItemErrors = Model("ItemErrors", "The errors of a Batch's failed it
 });
 export type ItemErrors = Infer<typeof ItemErrors>;
 
+export const DirectoryListing = Model("DirectoryListing", "The files in a directory artifact.", {
+  files: Type.Array(
+    Type.Object({ path: Text("The path within the directory."), sizeBytes: Count("The size of the file.") }),
+  ),
+  hasMore: Flag("Whether the directory has more files than are listed."),
+});
+export type DirectoryListing = Infer<typeof DirectoryListing>;
+
 export const StartRequest = Type.Object({
   inputs: Type.Optional(MapOf(Type.Unknown(), { description: "The inputs as the user typed them." })),
   from: Type.Optional(

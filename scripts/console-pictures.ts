@@ -110,7 +110,7 @@ await page.getByRole("region", { name: "Failures" }).getByText("expected the tot
 await page.locator(".line.current").waitFor();
 await picture(page, "run");
 await visit("workflowruns/release-1/build");
-await page.getByRole("region", { name: /^Gate/ }).getByRole("button", { name: "Resume" }).waitFor();
+await page.getByRole("region", { name: /^Gate/ }).getByRole("button", { name: "Approve" }).waitFor();
 await page.getByRole("log").getByText("compiling web").waitFor();
 await picture(page, "gate");
 await visit("workflowruns/ci-1?show=workflow+run");

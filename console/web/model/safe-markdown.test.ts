@@ -3,6 +3,7 @@ import { type SafeNode, safeMarkdown } from "./safe-markdown.ts";
 
 function html(node: SafeNode): string {
   if (typeof node === "string") return node.replaceAll("\n", "");
+  if ("path" in node) return `[${node.alt}: ${node.path}]`;
   const attributes = Object.entries(node.attributes).filter(([name]) => name !== "target" && name !== "rel");
   return `<${[node.tag, ...attributes.map((pair) => pair.join("="))].join(" ")}>${node.children.map(html).join("")}</>`;
 }
@@ -11,6 +12,8 @@ test.each([
   ["# Title\n- [x] done", "<h4>Title</><ul><li>☑ done</></>"],
   ["<details open><summary>More</summary>text</details>", "<details open=open><summary>More</>text</>"],
   ["![chart](https://example.com/a.png)", "<p><a href=https://example.com/a.png>chart</></>"],
+  ['![a](my%20plot.png) <img src="100%.png" onerror="x()">', "<p>[a: my plot.png] [image: 100%.png]</>"],
+  ["![a](//example.com/a.png) ![b](data:image/svg+xml,x) ![c]()", "<p>a b c</>"],
   ['<a href="java\tscript:alert(1)">a</a> [b](/api/session) [c](data:text/html,x)', "<p>a b c</>"],
   ['<div id="main" class="notice" style="top:0" onclick="x()">a</div>', "<div>a</>"],
   ["<svg><script>x()</script></svg><iframe src=x></iframe><style>*{}</style><button>a</button>", "<p>a</>"],

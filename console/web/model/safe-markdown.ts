@@ -2,8 +2,15 @@
 import { marked } from "marked";
 import { type DefaultTreeAdapterTypes, parseFragment } from "parse5";
 
+/** An image without a host, which can only refer to an artifact. */
+export interface ArtifactImageNode {
+  readonly path: string;
+  readonly alt: string;
+}
+
 export type SafeNode =
   | string
+  | ArtifactImageNode
   | {
       readonly tag: string;
       readonly attributes: Readonly<Record<string, string>>;
@@ -39,14 +46,28 @@ function sanitize(node: DefaultTreeAdapterTypes.ChildNode, depth: number): SafeN
   const given = new Map(attrs.map(({ name, value }) => [name, value]));
   const children = childNodes.flatMap((child) => sanitize(child, depth + 1));
   if (tag === "a") return link(given.get("href"), children);
-  // Loading an image would tell its server who is looking at the run.
-  if (tag === "img") return link(given.get("src"), [given.get("alt") || "image"]);
+  if (tag === "img") return image(given.get("src") ?? "", given.get("alt") || "image");
   if (tag === "input") return given.get("type") === "checkbox" ? [given.has("checked") ? "☑" : "☐"] : [];
   // A summary appears below a heading of level 3.
   if (/^h[1-6]$/.test(tag)) return [{ tag: tag < "h3" ? "h4" : "h5", attributes: {}, children }];
   if (!allowed.has(tag)) return children;
   const kept = [...given].filter(([name]) => allowedAttributes.has(name));
   return [{ tag, attributes: Object.fromEntries(kept.map(([name, value]) => [name, value || name])), children }];
+}
+
+function image(source: string, alt: string): SafeNode[] {
+  const isPath = source !== "" && !URL.canParse(source) && !source.startsWith("//");
+  // Loading any other image would tell its server who is looking at the run.
+  return isPath ? [{ path: decodePath(source), alt }] : link(source, [alt]);
+}
+
+function decodePath(source: string): string {
+  try {
+    return decodeURIComponent(source);
+  } catch {
+    // In a name such as `100%.png`, the percent sign does not start an escape.
+    return source;
+  }
 }
 
 function link(target: string | undefined, children: SafeNode[]): SafeNode[] {

@@ -132,8 +132,8 @@ export const rejectVerb = (nodeFieldSelector: string): Verb => ({
   ends: true,
 });
 
-export const resumeWithDefaultsVerb = (nodeFieldSelector: string): Verb => ({
-  label: "Resume with defaults",
+export const approveWithDefaultsVerb = (nodeFieldSelector: string): Verb => ({
+  label: "Approve with defaults",
   action: "Resume",
   parameters: { resume: { nodeFieldSelector } },
   meaning:

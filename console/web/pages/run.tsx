@@ -10,6 +10,7 @@ import { pathTo } from "../browser/api.ts";
 import { useFetched } from "../live/fetched.ts";
 import { useObject } from "../live/objects.ts";
 import { objectPath, runPath, withQuery } from "../model/paths.ts";
+import { Artifacts } from "../parts/artifacts.tsx";
 import { CancelRun } from "../parts/cancel-run.tsx";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { FunctionCall } from "../parts/function-call.tsx";
@@ -20,7 +21,7 @@ import { SessionFiles } from "../parts/session-files.tsx";
 import { SessionTerminal } from "../parts/session-terminal.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
 import { Usage } from "../parts/usage.tsx";
-import { Artifacts, Outputs } from "../parts/values.tsx";
+import { Outputs } from "../parts/values.tsx";
 import { Why } from "../parts/why.tsx";
 
 /** The live page of one Run. */

@@ -15,6 +15,7 @@ import { runPath, withQuery } from "../model/paths.ts";
 import { linksOf, pinsIn } from "../model/run-links.ts";
 import { chosenStep, type ShownStep } from "../model/steps.ts";
 import { Activity } from "../parts/activity.tsx";
+import { Artifacts } from "../parts/artifacts.tsx";
 import type { ChartProps } from "../parts/chart.tsx";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ArchiveError, ErrorMessage } from "../parts/error-message.tsx";
@@ -30,7 +31,7 @@ import { RetryLink } from "../parts/retry-link.tsx";
 import { RunHead } from "../parts/run-head.tsx";
 import { type FinishedStep, StepReports } from "../parts/step-reports.tsx";
 import { Timeline } from "../parts/timeline.tsx";
-import { Artifacts, Outputs } from "../parts/values.tsx";
+import { Outputs } from "../parts/values.tsx";
 
 interface WorkflowRunPageProps {
   readonly namespace: string;
@@ -80,10 +81,15 @@ function RunDetails({
     [family],
   );
   const [limit, setLimit] = useState(maxLogsRead);
+  const readAll = () => setLimit(Number.POSITIVE_INFINITY);
   const finished = finishedSteps(job === undefined ? jobs : [job]).filter(
     (one) => job === undefined || one.step === step,
   );
-  const logs = [failures, finished].flatMap((list) => list.slice(0, limit).flatMap(({ log }) => log ?? []));
+  const hasGates = jobs.some(({ steps }) => steps.some(({ phase }) => phase === "Suspended"));
+  const beforeGates = hasGates ? finishedSteps(jobs) : [];
+  const logs = [failures, finished, beforeGates].flatMap((list) =>
+    list.slice(0, limit).flatMap(({ log }) => log ?? []),
+  );
   const reports = useReports(namespace, logs);
   const itemErrors = useItemErrors(
     namespace,
@@ -91,7 +97,6 @@ function RunDetails({
   );
 
   const isWholeRun = job === undefined || jobPath === undefined;
-  const hasGates = jobs.some(({ steps }) => steps.some(({ phase }) => phase === "Suspended"));
   const { reason, suspended, restoredFrom } = run.status ?? {};
   const isFailureListed = reason === "JobFailed" && (failures.length > 0 || !family.isLoaded);
   const urlIn = (otherRun: string) => url.replace(runPath(namespace, name), runPath(namespace, otherRun));
@@ -134,7 +139,13 @@ function RunDetails({
           <a href={urlIn(restoredFrom.uid)}>the archived run</a>.
         </p>
       )}
-      <Gates jobs={jobs} mayAct={may.act} isLoading={!family.isLoaded} />
+      <Gates
+        jobs={jobs}
+        inputs={family.inputs}
+        summaries={{ steps: beforeGates, limit, onReadAll: readAll, reports, links }}
+        mayAct={may.act}
+        isLoading={!family.isLoaded}
+      />
       <Failures failures={failures} jobs={jobs} reports={reports} itemErrors={itemErrors} links={links} />
       <div class="run-body">
         <JobList jobs={shown} selected={job} step={step} links={links} />
@@ -157,13 +168,7 @@ function RunDetails({
             {jobPath !== undefined && family.isLoaded && <p class="notice">This run has no job "{jobPath}".</p>}
             <Graph run={run} name={name} family={family} />
             <Timeline run={run} jobs={latest} links={links} />
-            <StepReports
-              steps={finished}
-              limit={limit}
-              onReadAll={() => setLimit(Number.POSITIVE_INFINITY)}
-              reports={reports}
-              links={links}
-            />
+            <StepReports steps={finished} limit={limit} onReadAll={readAll} reports={reports} links={links} />
           </div>
         )}
       </div>

@@ -12,12 +12,14 @@ interface Props {
   readonly verbs: readonly Verb[];
   /** What the dialog names as the object of the action. The default is the run. */
   readonly subject?: string;
+  /** A comment that the user has already typed. */
+  readonly reason?: string;
   readonly onDone?: () => void;
   readonly children?: ComponentChildren;
 }
 
 /** Buttons that create WorkflowActions after a confirmation. */
-export function Actions({ run, verbs, subject = run.metadata.name, onDone, children }: Props) {
+export function Actions({ run, verbs, subject = run.metadata.name, reason, onDone, children }: Props) {
   const post = async (route: string, body: unknown) =>
     (await ask<{ message?: string }>("POST", pathTo(route, run.metadata.namespace ?? "", lookupName(run)), body))
       .message ?? "";
@@ -25,6 +27,7 @@ export function Actions({ run, verbs, subject = run.metadata.name, onDone, child
     (verb): ConfirmedAction => ({
       ...verb,
       asksForReason: verb.action === "Stop" || verb.action === "Skip",
+      reason,
       fields: <VerbFields verb={verb} />,
       ...(["Retry", "Skip"].includes(verb.action) && {
         preview: (form) => post("action-preview", parametersOf(verb, "", form) ?? {}),
@@ -83,5 +86,8 @@ function parametersOf({ parameters, outputs }: Verb, message: string, form: Form
     const override = form.has("ignoreCleanup") && { ignoreCleanup: true };
     return { retry: { ...parameters?.retry, fromFailedStep: true, ...override } };
   }
-  return message === "" ? parameters : { stop: { ...parameters?.stop, message } };
+  if (message === "") return parameters;
+  return parameters?.resume
+    ? { resume: { ...parameters.resume, message } }
+    : { stop: { ...parameters?.stop, message } };
 }

@@ -12,6 +12,8 @@ export interface ConfirmedAction {
   /** Whether the action stops running work. */
   readonly ends?: true;
   readonly asksForReason?: boolean;
+  /** The reason that the dialog starts with. */
+  readonly reason?: string | undefined;
   /** Further fields of the dialog's form. */
   readonly fields?: ComponentChildren;
   /** Predicts the effect for the form's checkboxes. The user cannot confirm while it is loading. */
@@ -69,7 +71,7 @@ function Confirm({ action, subject, onClose }: ConfirmProps) {
   const { label, meaning, ends, asksForReason, fields, preview, perform } = action;
   const dialog = useRef<HTMLDialogElement>(null);
   const result = useRef<string>(undefined);
-  const [message, setMessage] = useState("");
+  const [message, setMessage] = useState(action.reason ?? "");
   const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
   const [values, setValues] = useState(() => new FormData());
   const effect = usePreview(preview, values);

@@ -1,8 +1,8 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { pathTo } from "../browser/api.ts";
 import { useFetched } from "../live/fetched.ts";
+import { Artifacts } from "./artifacts.tsx";
 import type { FinishedStep } from "./step-reports.tsx";
-import { Artifacts } from "./values.tsx";
 
 interface Props {
   readonly namespace: string;

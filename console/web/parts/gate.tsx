@@ -3,23 +3,40 @@ import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { ask, pathTo } from "../browser/api.ts";
+import { type Approval, useApprovals } from "../live/approvals.ts";
 import type { JobNode } from "../model/job-tree.ts";
 import type { ShownStep } from "../model/steps.ts";
-import { rejectVerb, resumeWithDefaultsVerb } from "../model/verbs.ts";
+import { approveWithDefaultsVerb, rejectVerb } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { Field } from "./field.tsx";
+import { GateReview } from "./gate-review.tsx";
+import { Inputs } from "./run-head.tsx";
+import type { StepReportsProps } from "./step-reports.tsx";
 import { At } from "./time.tsx";
 
 /** More gates than this are folded, so that a matrix of gates does not fill the page. */
 const maxUnfolded = 4;
 
+type GatesProps = Omit<Props, "job" | "step" | "approval" | "isFirst">;
+
 /** The gates that are waiting anywhere in a run, including those in called Workflows. */
-export function Gates({ jobs, ...shared }: Omit<Props, "job" | "step"> & { readonly jobs: readonly JobNode[] }) {
-  const gates = jobs.flatMap((job) =>
+export function Gates(shared: GatesProps) {
+  const waiting = shared.jobs.flatMap((job) =>
     job.steps
       .filter(({ phase }) => phase === "Suspended")
-      .map((step) => <Gate key={`${job.path} ${step.path} ${step.startTime}`} job={job} step={step} {...shared} />),
+      .map((step) => ({ job, step, id: { run: job.owner, job: job.id, step: step.name } })),
   );
+  const approvalOf = useApprovals(waiting.map(({ id }) => id));
+  const gates = waiting.map(({ job, step, id }, index) => (
+    <Gate
+      key={`${job.path} ${step.path} ${step.startTime}`}
+      job={job}
+      step={step}
+      approval={approvalOf(id)}
+      isFirst={index === 0}
+      {...shared}
+    />
+  ));
   if (gates.length === 0) return null;
   return (
     <section aria-label="Waiting gates">
@@ -37,25 +54,38 @@ export function Gates({ jobs, ...shared }: Omit<Props, "job" | "step"> & { reado
 interface Props {
   readonly job: JobNode;
   readonly step: ShownStep;
+  /** All jobs of the run, and of the Workflows that it calls. */
+  readonly jobs: readonly JobNode[];
+  readonly inputs: Readonly<Record<string, unknown>>;
+  readonly summaries: StepReportsProps;
+  readonly approval: Approval;
+  readonly isFirst: boolean;
   readonly mayAct: boolean;
   /** Whether the definitions of the jobs may still be on their way. */
   readonly isLoading: boolean;
 }
 
-function Gate({ job, step, mayAct, isLoading }: Props) {
+function Gate({ job, step, jobs, inputs, summaries, approval, isFirst, mayAct, isLoading }: Props) {
   const { namespace = "", name } = job.owner.metadata;
   const { answers = {} } = step;
   const nodeFieldSelector = gateSelector(job.id, step);
   // Only the definition of the gate lists its values.
   const isDefined = step.chart === "step-gate";
   const isUnavailable = !isDefined && !isLoading;
+  const isApprover = approval.denial === undefined;
   const formId = useId();
+  const [comment, setComment] = useState("");
+  const message = comment.trim();
   const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
   const open = async (event: SubmitEvent) => {
     event.preventDefault();
     const given = new FormData(event.currentTarget as HTMLFormElement);
     const values = Object.keys(answers).map((each) => [each, String(given.get(each) ?? "")] as const);
-    const resume = { nodeFieldSelector, ...(values.length > 0 && { outputParameters: Object.fromEntries(values) }) };
+    const resume = {
+      nodeFieldSelector,
+      ...(values.length > 0 && { outputParameters: Object.fromEntries(values) }),
+      ...(message !== "" && { message }),
+    };
     setState({ busy: true });
     try {
       await ask("POST", pathTo("actions", namespace, name), { action: "Resume", parameters: { resume } });
@@ -65,67 +95,99 @@ function Gate({ job, step, mayAct, isLoading }: Props) {
   };
   const where = `${job.label} › ${step.title}`;
   return (
-    <section class="card gate fields" aria-label={`Gate ${where}`}>
-      <div>
-        <h2>{step.message ?? `${step.title} is waiting`}</h2>
-        <small>{where}</small>
-      </div>
-      {isDefined ? (
-        <Deadline job={job} step={step} />
-      ) : (
-        <p class="dim">
-          {isLoading
-            ? "Loading the gate's values…"
-            : "Could not read the gate's definition, so its values cannot be shown."}
-        </p>
-      )}
-      <form id={formId} class="fields" onSubmit={open}>
-        {Object.entries(answers).map(([each, { options, description, default: preset }]) => (
-          <Field
-            key={each}
-            name={each}
-            description={description}
-            options={options}
-            preset={preset ?? ""}
-            required={preset === undefined}
-          />
-        ))}
-      </form>
-      {state.error !== undefined && (
-        <p class="notice bad" role="alert">
-          {state.error}
-        </p>
-      )}
-      {mayAct ? (
-        <div class="buttons">
-          <Actions
-            run={job.owner}
-            verbs={[
-              rejectVerb(nodeFieldSelector),
-              ...(isUnavailable ? [resumeWithDefaultsVerb(nodeFieldSelector)] : []),
-            ]}
-            subject={where}
-          />
-          <button type="submit" form={formId} class="primary" disabled={state.busy || !isDefined}>
-            {state.busy ? "Waiting for the result…" : "Resume"}
-          </button>
+    <section class="card gate" aria-label={`Gate ${where}`}>
+      <div class="fields">
+        <div>
+          <h2>{step.message ?? `${step.title} is waiting`}</h2>
+          <small>{where}</small>
         </div>
-      ) : (
-        <p class="dim">
-          You do not have permission to create WorkflowActions in {namespace}, so another user must open this gate.
-        </p>
-      )}
+        {isDefined ? (
+          <Deadline job={job} step={step} />
+        ) : (
+          <p class="dim">
+            {isLoading
+              ? "Loading the gate's values…"
+              : "Could not read the gate's definition, so its values cannot be shown."}
+          </p>
+        )}
+        <ApproverList step={step} approval={approval} />
+        <Inputs title="Inputs of the run" inputs={Object.entries(inputs)} />
+        {job.path !== job.id && (
+          <Inputs title="Inputs of the called Workflow" inputs={Object.entries(job.owner.spec.inputs ?? {})} />
+        )}
+      </div>
+      <GateReview job={job} jobs={jobs} summaries={summaries} isOpenByDefault={isFirst} isLoading={isLoading} />
+      <div class="fields decision">
+        <form id={formId} class="fields" onSubmit={open}>
+          {Object.entries(answers).map(([each, { options, description, default: preset }]) => (
+            <Field
+              key={each}
+              name={each}
+              description={description}
+              options={options}
+              preset={preset ?? ""}
+              required={preset === undefined}
+            />
+          ))}
+        </form>
+        {/* The comment is outside the form, so that Enter does not approve the gate while someone types a reason to reject it. */}
+        {mayAct && (
+          <label>
+            Comment <small>optional, kept in the run's history</small>
+            <input value={comment} maxLength={1024} onInput={({ currentTarget }) => setComment(currentTarget.value)} />
+          </label>
+        )}
+        {mayAct && approval.denial !== undefined && <p class="dim">You cannot approve this gate: {approval.denial}.</p>}
+        {state.error !== undefined && (
+          <p class="notice bad" role="alert">
+            {state.error}
+          </p>
+        )}
+        {mayAct ? (
+          <div class="buttons">
+            <Actions
+              run={job.owner}
+              verbs={[
+                rejectVerb(nodeFieldSelector),
+                ...(isUnavailable && isApprover ? [approveWithDefaultsVerb(nodeFieldSelector)] : []),
+              ]}
+              subject={where}
+              reason={message}
+            />
+            <button type="submit" form={formId} class="primary" disabled={state.busy || !isDefined || !isApprover}>
+              {state.busy ? "Waiting for the result…" : "Approve"}
+            </button>
+          </div>
+        ) : (
+          <p class="dim">
+            You do not have permission to create WorkflowActions in {namespace}, so another user must open this gate.
+          </p>
+        )}
+      </div>
     </section>
   );
 }
 
-/** Explains what happens if nobody resumes a gate. */
+function ApproverList({ step, approval: { approvers, isLoading } }: Pick<Props, "step" | "approval">) {
+  if (!step.gate?.restricted) return <p>Approvers: anyone who can control this run</p>;
+  if (approvers === undefined) return <p>Approvers: {isLoading ? "loading…" : "the list could not be read"}</p>;
+  const { users = [], groups = [], excludeSubmitter } = approvers;
+  const names = [...users, ...groups.map((group) => `group ${group}`)];
+  return (
+    <p>
+      Approvers: {names.length > 0 ? <b>{names.join(", ")}</b> : "anyone who can control this run"}
+      {excludeSubmitter && ", except the users who submitted the run or changed its inputs"}
+    </p>
+  );
+}
+
+/** Explains what happens if nobody approves a gate. */
 function Deadline({ job: { timesOutAt }, step: { gate, answers = {} } }: Pick<Props, "job" | "step">) {
   const { deadline, restricted } = gate ?? {};
   if (timesOutAt < (parseTime(deadline) ?? Number.POSITIVE_INFINITY)) {
     return (
       <p>
-        The job or the run times out on <At time={timestamp(timesOutAt)} withDate />. Resume this gate before then.
+        The job or the run times out on <At time={timestamp(timesOutAt)} withDate />. Approve this gate before then.
       </p>
     );
   }
@@ -133,11 +195,7 @@ function Deadline({ job: { timesOutAt }, step: { gate, answers = {} } }: Pick<Pr
   const time = <At time={deadline} withDate />;
   const values = Object.values(answers);
   if (restricted || values.some((value) => value.default === undefined)) {
-    return (
-      <p>
-        This gate fails on {time}, unless {restricted ? "an approver" : "someone"} resumes it.
-      </p>
-    );
+    return <p>This gate fails on {time}, unless someone approves it.</p>;
   }
   return (
     <p>

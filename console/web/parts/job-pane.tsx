@@ -18,8 +18,8 @@ import { rerunVerb, skipVerb } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { FailedItems, type ItemErrorsOf } from "./item-errors.tsx";
 import { LogView } from "./log-view.tsx";
-import { Markdown } from "./markdown.tsx";
 import { Phase, PhaseSign } from "./phase.tsx";
+import { StepSummary } from "./step-summary.tsx";
 import { Duration } from "./time.tsx";
 import { Usage } from "./usage.tsx";
 import { Outputs } from "./values.tsx";
@@ -95,10 +95,10 @@ export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, l
       {job.children.length === 0 && step === undefined && !errors && (
         <p class="dim empty card">{isLoading ? "Loading…" : whyEmpty(job)}</p>
       )}
-      {summary !== undefined && (
+      {summary !== undefined && step !== undefined && (
         <section class="card" aria-label="Summary">
           <h3>Summary</h3>
-          <Markdown text={summary} />
+          <StepSummary job={job} step={step} text={summary} />
         </section>
       )}
       <Outputs of={step === undefined ? outputs : step.outputs} />

@@ -117,7 +117,7 @@ interface InputsProps {
   readonly isFolded?: boolean;
 }
 
-function Inputs({ title, inputs, isFolded = false }: InputsProps) {
+export function Inputs({ title, inputs, isFolded = false }: InputsProps) {
   const all = inputs.map(([name, value]) => [name, inputText(value)] as const);
   if (all.length === 0) return null;
   const list = (

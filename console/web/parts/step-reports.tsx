@@ -3,7 +3,7 @@ import type { Reports, StepLog } from "../live/reports.ts";
 import type { JobNode } from "../model/job-tree.ts";
 import type { RunLinks } from "../model/run-links.ts";
 import type { ShownStep } from "../model/steps.ts";
-import { Markdown } from "./markdown.tsx";
+import { StepSummary } from "./step-summary.tsx";
 
 export interface FinishedStep {
   readonly job: JobNode;
@@ -11,7 +11,7 @@ export interface FinishedStep {
   readonly log: StepLog;
 }
 
-interface Props {
+export interface StepReportsProps {
   readonly steps: readonly FinishedStep[];
   /** The number of steps at the start of `steps` whose logs are read. */
   readonly limit: number;
@@ -23,11 +23,12 @@ interface Props {
 const levels = { error: "Error", warning: "Warning", notice: "Notice" } as const;
 
 /** The annotations and summaries of all finished steps. */
-export function StepReports({ steps, limit, onReadAll, reports, links }: Props) {
+export function StepReports(props: StepReportsProps) {
+  const { steps, limit, reports, links } = props;
   const roving = useRovingFocus();
   const read = steps.slice(0, limit).map((one) => {
-    const { value: report, error } = reports(one.log) ?? {};
-    return { ...one, report, error, where: `${one.job.label} › ${one.step.title}` };
+    const report = reports(one.log)?.value;
+    return { ...one, report, where: `${one.job.label} › ${one.step.title}` };
   });
   const annotations = Object.keys(levels).flatMap((level) =>
     read.flatMap((one) =>
@@ -35,8 +36,6 @@ export function StepReports({ steps, limit, onReadAll, reports, links }: Props) 
     ),
   );
   const omitted = read.reduce((sum, { report }) => sum + (report?.omitted ?? 0), 0);
-  const unreadable = read.filter(({ error }) => error !== undefined);
-  const pending = read.filter(({ report, error }) => report === undefined && error === undefined).length;
   return (
     <>
       {read.map(
@@ -47,7 +46,7 @@ export function StepReports({ steps, limit, onReadAll, reports, links }: Props) 
               <h3>
                 <a href={links.to(job, step)}>{where}</a>
               </h3>
-              <Markdown text={report.summary} />
+              <StepSummary job={job} step={step} text={report.summary} />
             </section>
           ),
       )}
@@ -64,11 +63,21 @@ export function StepReports({ steps, limit, onReadAll, reports, links }: Props) 
           {omitted > 0 && <p class="dim">The logs contain {omitted} more.</p>}
         </section>
       )}
-      {pending > 0 && <p class="dim">Reading annotations and summaries…</p>}
-      {unreadable.length > 0 && (
+      <UnreadReports {...props} />
+    </>
+  );
+}
+
+/** Explains why reports are missing, and offers to read the logs beyond the limit. */
+export function UnreadReports({ steps, limit, onReadAll, reports }: Omit<StepReportsProps, "links">) {
+  const read = steps.slice(0, limit).map(({ log }) => reports(log));
+  const errors = read.flatMap((report) => report?.error ?? []);
+  return (
+    <>
+      {read.includes(undefined) && <p class="dim">Reading annotations and summaries…</p>}
+      {errors.length > 0 && (
         <p class="dim">
-          Annotations and summaries may be missing, because {unreadable.length} of the logs could not be read:{" "}
-          {unreadable[0]?.error}
+          Annotations and summaries may be missing, because {errors.length} of the logs could not be read: {errors[0]}
         </p>
       )}
       {steps.length > limit && (

@@ -5,6 +5,7 @@ import type { AxeResults } from "axe-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { namespace, workflowRun } from "#test/integration/support/cluster.ts";
+import { png, store, summarize } from "./sample-artifacts.ts";
 import { ConsoleWorld } from "./world.ts";
 
 let world: ConsoleWorld;
@@ -19,7 +20,10 @@ beforeAll(async () => {
   const inputs = { version: { required: true }, dry: { type: "boolean" as const } };
   await world.cluster.create(workflows, { metadata: { name: "release", namespace }, spec: { inputs, jobs: { say } } });
   await world.cluster.create(workflowRuns, workflowRun("failed", { say, after: { ...say, needs: ["say"] } }));
-  await world.cluster.create(workflowRuns, workflowRun("asks", { ask }));
+  const run = [store("plot.png", png(9, 900)), summarize("# Sales\n![Revenue](plot.png)")].join("\n");
+  const draw = { "runs-on": "bash", steps: [{ name: "draw", run }] };
+  await world.cluster.create(workflowRuns, workflowRun("asks", { draw, ask: { ...ask, needs: ["draw"] } }));
+  await world.cluster.until(workflowRuns, "asks", ({ status }) => status?.jobs?.ask?.phase === "Suspended");
   await world.cluster.workflowFinished("failed");
 });
 afterAll(() => world.stop());

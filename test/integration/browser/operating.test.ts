@@ -27,7 +27,7 @@ const button = (scope: Page | Locator, name: string) => scope.getByRole("button"
 const succeeded = (name: string) =>
   world.cluster.until(workflowRuns, name, ({ status }) => status?.phase === "Succeeded");
 
-test("a gate states what happens at its deadline, and cannot be resumed before its values appear", async () => {
+test("a gate states what happens at its deadline, and cannot be approved before its values appear", async () => {
   const gate = (ticket: object) => job([], { name: "ask", suspend: { duration: "72h", outputs: { ticket } } });
   const optional = gate({ default: "none" });
   await world.cluster.create(
@@ -37,7 +37,7 @@ test("a gate states what happens at its deadline, and cannot be resumed before i
   const page = await open("workflowruns/gates");
   const card = (id: string) => region(page, `Gate ${id} › ask`);
   await card("required")
-    .getByText(/fails on \w+ \d+, \d{4}, .* GMT\+9, unless someone resumes it/)
+    .getByText(/fails on \w+ \d+, \d{4}, .* GMT\+9, unless someone approves it/)
     .waitFor();
   await card("optional").getByText("opens automatically").waitFor();
   await card("limited").getByText("times out on").waitFor();
@@ -45,11 +45,11 @@ test("a gate states what happens at its deadline, and cannot be resumed before i
   const failure = Promise.withResolvers<void>();
   await page.route(/\/api\/plan\//, (route) => failure.promise.then(() => route.abort()));
   await page.reload();
-  expect(await button(card("optional"), "Resume").isDisabled()).toBe(true);
+  expect(await button(card("optional"), "Approve").isDisabled()).toBe(true);
   expect(await page.getByText("opens automatically").count()).toBe(0);
   failure.resolve();
-  await button(card("optional"), "Resume with defaults").click();
-  await button(page.getByRole("dialog"), "Resume with defaults").click();
+  await button(card("optional"), "Approve with defaults").click();
+  await button(page.getByRole("dialog"), "Approve with defaults").click();
   await region(page, "Activity").getByText("optional/ask approved by").waitFor();
 });
 
@@ -75,7 +75,7 @@ test("a run shows who started it, who approved its gate, and when its job moved"
   const page = await open("workflowruns/moved/ship/ask");
   await page.getByText(`ago by ${user}`).waitFor();
   await region(page, "Moves").getByText("saved its files and left its Pod").waitFor();
-  await button(page, "Resume").click();
+  await button(page, "Approve").click();
   await region(page, "Job ship").getByText(`approved by ${user}`).waitFor();
   await page.getByRole("link", { name: "Overview" }).click();
   await region(page, "Activity").getByText("ship: The job requested a new Pod.").waitFor();

@@ -44,7 +44,7 @@ test("a gate is resumed with its values", async () => {
   const gate = page.getByRole("region", { name: "Gate ship › ask" });
   await gate.getByLabel("where").selectOption("production");
   await gate.getByLabel("note").fill("now");
-  await gate.getByRole("button", { name: "Resume" }).click();
+  await gate.getByRole("button", { name: "Approve" }).click();
   await page.getByRole("log").getByText("to production, now").waitFor();
   await page.context().close();
 });

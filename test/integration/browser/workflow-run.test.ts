@@ -286,7 +286,9 @@ test("a summary cannot run scripts, load images or add forms", async () => {
   const page = await open("hostile");
   const summary = region(page, "Summary").locator(".markdown");
   await summary.getByText("safe").waitFor();
-  expect((await summary.innerHTML()).replaceAll("\n", "")).toBe("<p>image</p><p></p><p>run <b>safe</b></p>");
+  const note =
+    '<span class="dim missing-image">Cannot show "image": x is not a PNG, JPEG, GIF, WebP or SVG file</span>';
+  expect((await summary.innerHTML()).replaceAll("\n", "")).toBe(`<p>${note}</p><p></p><p>run <b>safe</b></p>`);
 });
 
 test("a link to a line opens the same log after a Retry, and earlier attempts can be selected", async () => {
@@ -363,9 +365,9 @@ test("a gate in a called Workflow is visible on its parent on a phone, selects n
   const page = await open("parent", phone);
   const gate = region(page, "Gate prod › cleanup › ask");
   expect(await gate.getByLabel("drop").inputValue()).toBe("");
-  await expectOnScreen(gate.getByText("Resume"));
+  await expectOnScreen(gate.getByRole("button", { name: "Approve" }));
   expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(phone.width);
-  await gate.getByRole("button", { name: "Resume" }).click();
+  await gate.getByRole("button", { name: "Approve" }).click();
   await gate.locator("select:user-invalid").waitFor();
   await gate.getByRole("button", { name: "Reject" }).click();
   await gate.getByLabel("Reason").fill("still in use");

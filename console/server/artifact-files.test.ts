@@ -1,0 +1,44 @@
+import { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
+import { gzipSync } from "node:zlib";
+import { Header, type HeaderData } from "tar";
+import { expect, test } from "vitest";
+import { maxListedFiles, maxUnpackedBytes } from "../previews.ts";
+import { fileIn, listFiles } from "./artifact-files.ts";
+
+function entry(path: string, contents = "", fields: HeaderData = {}): Buffer {
+  const blocks = Buffer.alloc(512 + Math.ceil(contents.length / 512) * 512);
+  new Header({ path, type: "File", size: contents.length, ...fields }).encode(blocks);
+  blocks.write(contents, 512);
+  return blocks;
+}
+
+const archive = (...entries: Buffer[]) => Readable.from([gzipSync(Buffer.concat([...entries, Buffer.alloc(1024)]))]);
+
+test("a file is read exactly, and links are left out", async () => {
+  const long = "x".repeat(100_000);
+  const link = entry("link", "", { type: "SymbolicLink", linkpath: "a" });
+  const entries = [entry("a", long), link, entry("empty"), entry("b/c", `${long}c`), entry("d", "d")];
+  const { files } = await listFiles("out", archive(...entries));
+  expect(files.map(({ path }) => path)).toEqual(["a", "empty", "b/c", "d"]);
+  const read = async (path: string) => text(await (await fileIn("out", archive(...entries), path)).open());
+  expect(await Promise.all(["b/c", "empty", "d"].map(read))).toEqual([`${long}c`, "", "d"]);
+  await expect(read("link")).rejects.toThrow("artifact out has no file link");
+});
+
+test("a listing ends at its limit", async () => {
+  const entries = Array.from({ length: maxListedFiles + 1 }, (_, index) => entry(String(index)));
+  const { files, hasMore } = await listFiles("out", archive(...entries));
+  expect({ count: files.length, hasMore }).toEqual({ count: maxListedFiles, hasMore: true });
+});
+
+test("an archive that unpacks to too much is rejected", async () => {
+  const mebibyte = gzipSync(Buffer.alloc(2 ** 20));
+  const header = gzipSync(entry("zeros", "", { size: maxUnpackedBytes }));
+  const bomb = Readable.from([header, ...Array(maxUnpackedBytes / 2 ** 20).fill(mebibyte)]);
+  await expect(listFiles("out", bomb)).rejects.toThrow("the unpacked directory out is larger than 100 MiB");
+});
+
+test("a damaged archive is rejected", async () => {
+  await expect(listFiles("out", archive(Buffer.alloc(512, "x")))).rejects.toThrow("artifact out is damaged");
+});

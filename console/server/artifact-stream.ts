@@ -1,0 +1,133 @@
+/** Streams an artifact from its Pod, for as long as the caller has the permissions to read it. */
+import { PassThrough, type Readable } from "node:stream";
+import { runs, workflowRuns } from "#api/resources.ts";
+import type { Cancel, Clock, Random } from "#kube/ports.ts";
+import type { Client } from "#kube/resource.ts";
+import { failure, StatusError } from "#kube/transport.ts";
+import { drained } from "#process/drained.ts";
+import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
+import { ArtifactNotReadableError, createArtifacts } from "#sdk/artifacts/artifacts.ts";
+import type { DownloadFiles, PartialFile } from "#sdk/artifacts/download.ts";
+import { type Caller, whenAccessEnds } from "./authentication.ts";
+import { notLoggedIn } from "./login.ts";
+import { mayCaller, type ResourceAttributes, reviewPeriodically } from "./permissions.ts";
+import type { UserLimits } from "./user-limits.ts";
+
+export interface ArtifactPath {
+  readonly resource: string;
+  readonly namespace: string;
+  readonly name: string;
+  readonly "*": string;
+}
+
+export interface ArtifactDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly limits: UserLimits;
+}
+
+/** Resolves when the first bytes have arrived. Destroying the stream ends the download. */
+export async function streamArtifact(
+  caller: Caller,
+  path: ArtifactPath,
+  entry: ArtifactEntry,
+  { clock, random }: ArtifactDeps,
+): Promise<Readable> {
+  const { client } = caller;
+  const permissions = await permissionsInUse(client, path);
+  const body = new PassThrough();
+  // An error before the download starts is reported in the response. After that, the connection is simply closed.
+  body.on("error", () => {});
+  const first = Promise.withResolvers<void>();
+  const fail = (error: Error) => {
+    first.reject(error instanceof ArtifactNotReadableError ? notFound(error.message) : error);
+    body.destroy(error);
+  };
+  const leaving = new AbortController();
+  const cancelChecks = whileAuthorized(caller, permissions, clock, fail);
+  body.once("close", () => {
+    cancelChecks();
+    leaving.abort();
+  });
+  const artifacts = createArtifacts({ client, files: oneStream(body, first.resolve), clock, random });
+  artifacts.download(entry, entry.name, { signal: leaving.signal }).then(first.resolve, fail);
+  await first.promise;
+  return body;
+}
+
+/** Makes browsers save a response as a file, even if the user opens its URL. */
+export const attachment = (fileName: string): string => `attachment; filename*=UTF-8''${encodeURIComponent(fileName)}`;
+
+/**
+ * The verb that port forwarding needs depends on the Kubernetes version, so the download keeps requiring the verbs that the user
+ * has now.
+ */
+async function permissionsInUse(
+  client: Client,
+  { resource, namespace, name }: ArtifactPath,
+): Promise<ResourceAttributes[]> {
+  const portForward = { group: "", resource: "pods", subresource: "portforward", namespace };
+  const candidates = ["get", "create"].map((verb) => ({ ...portForward, verb }));
+  const allowed = await Promise.all(candidates.map((permission) => mayCaller(client, permission)));
+  return [{ verb: "get", group: runs.group, resource, namespace, name }, ...candidates.filter((_, at) => allowed[at])];
+}
+
+function whileAuthorized(
+  caller: Caller,
+  permissions: readonly ResourceAttributes[],
+  clock: Clock,
+  end: (error: Error) => void,
+): Cancel {
+  const cancelReview = reviewPeriodically({ client: caller.client, clock }, permissions, end);
+  const cancelExpiry = whenAccessEnds(caller, caller.login.expiresAt, clock, () => end(notLoggedIn()));
+  return () => {
+    cancelReview();
+    cancelExpiry();
+  };
+}
+
+export async function entryOf(
+  client: Client,
+  { resource, namespace, name, "*": path }: ArtifactPath,
+): Promise<ArtifactEntry> {
+  const where = { namespace, name };
+  const entries =
+    resource === "runs"
+      ? artifactsOfRun(await client.of(runs).get(where))
+      : resource === "workflowruns"
+        ? artifactsOfWorkflowRun(await client.of(workflowRuns).get(where))
+        : [];
+  const found = entries.find((entry) => (entry.job === undefined ? entry.name : `${entry.job}/${entry.name}`) === path);
+  if (found === undefined) throw notFound(`${name} has no artifact ${path}`);
+  return found;
+}
+
+export const notFound = (message: string): StatusError => new StatusError(failure(404, "NotFound", message));
+
+/**
+ * A "file" that streams to the client. The last chunk is held back until the digest is verified, so browsers report a corrupt
+ * artifact as a failed download.
+ */
+function oneStream(body: PassThrough, onBegin: () => void): DownloadFiles {
+  let held: Uint8Array | undefined;
+  const send = async (bytes: Uint8Array | undefined) => {
+    if (bytes !== undefined && !body.write(bytes)) await drained(body);
+  };
+  const file: PartialFile = {
+    size: async () => 0,
+    async *read() {},
+    async write(bytes) {
+      onBegin();
+      await send(held);
+      held = Uint8Array.from(bytes);
+    },
+    truncate: async () => {},
+    async finish() {
+      await send(held);
+      body.end();
+    },
+    discard: async () => {},
+    close: async () => {},
+  };
+  return { exists: async () => false, openPartial: async () => file };
+}

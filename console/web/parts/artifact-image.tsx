@@ -1,0 +1,50 @@
+import { useState } from "preact/hooks";
+import { maxImagePixels } from "#console/previews.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { ask } from "../browser/api.ts";
+import { type ArtifactSource, previewUrl } from "../model/artifact-source.ts";
+
+interface Props {
+  readonly source: ArtifactSource;
+  readonly alt: string;
+}
+
+/** Shows an untrusted image. Only an `img` element keeps an SVG file from running scripts and loading other files. */
+export function ArtifactImage({ source, alt }: Props) {
+  const url = previewUrl(source);
+  return <CheckedImage key={url} url={url} alt={alt} />;
+}
+
+function CheckedImage({ url, alt }: { readonly url: string; readonly alt: string }) {
+  const [isChecked, setChecked] = useState(false);
+  const [problem, setProblem] = useState<string>();
+  if (problem !== undefined) return <MissingImage alt={alt} problem={problem} />;
+  const check = ({ naturalWidth, naturalHeight }: HTMLImageElement) => {
+    if (naturalWidth * naturalHeight <= maxImagePixels) setChecked(true);
+    else setProblem(`it has more than ${maxImagePixels / 1e6} million pixels; download it instead`);
+  };
+  // The event does not include the server's message.
+  const explain = () =>
+    ask("GET", url).then(
+      () => setProblem("the browser could not read it as an image"),
+      (error: unknown) => setProblem(errorMessage(error)),
+    );
+  return (
+    <img
+      class={isChecked ? "artifact-image" : "artifact-image unchecked"}
+      loading="lazy"
+      src={url}
+      alt={alt}
+      onLoad={({ currentTarget }) => check(currentTarget)}
+      onError={explain}
+    />
+  );
+}
+
+export function MissingImage({ alt, problem }: { readonly alt: string; readonly problem: string }) {
+  return (
+    <span class="dim missing-image">
+      Cannot show "{alt}": {problem}
+    </span>
+  );
+}
