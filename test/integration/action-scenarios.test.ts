@@ -119,6 +119,14 @@ test("a suspended run starts nothing in a Workflow that its job uses, and the ch
   expect(existsSync(path("two"))).toBe(true);
 });
 
+test("the comment of an approval appears in the description of the run", async () => {
+  const steps = [{ name: "ask", suspend: {} }];
+  await cluster.create(workflowRuns, workflowRun("commented", { ship: { "runs-on": "bash", steps } }));
+  await cluster.until(workflowRuns, "commented", ({ status }) => status?.jobs?.ship?.phase === "Suspended");
+  expect((await krt(["resume", "commented", "--message", "the totals\nmatch"])).code).toBe(0);
+  expect((await krt(["describe", "commented"])).out).toMatch(/Resume +krt-local +ship\/ask: the totals match/);
+});
+
 const flags: readonly (readonly [line: string, spec: Omit<WorkflowActionSpec, "workflowRef">])[] = [
   ["suspend", { action: "Suspend" }],
   ["resume", { action: "Resume" }],

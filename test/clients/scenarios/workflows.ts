@@ -127,14 +127,15 @@ export const scenarios: Scenarios = {
     });
 
     const approve = (region: string) =>
-      client.resumeWorkflowRun(child, { gate: "deploy/approve", outputs: { region } });
+      client.resumeWorkflowRun(child, { gate: "deploy/approve", outputs: { region }, message: "reviewed" });
     await expect(approve("south")).rejects.toMatchObject({
       name: "ActionError",
       code: "InvalidArgument",
       reason: "InvalidOutputParameters",
     });
     const { action } = await approve("north");
-    const { metadata } = await admin.of(workflowActions).get({ name: action, namespace: admin.namespace });
+    const { metadata, spec } = await admin.of(workflowActions).get({ name: action, namespace: admin.namespace });
+    expect(spec.resume?.message).toBe("reviewed");
     expect(metadata.annotations?.[annotations.creator]).toEqual(expect.any(String));
     expect(await client.waitForGate(name)).toBeUndefined();
     expect(await client.getWorkflowRun(name)).toMatchObject({
