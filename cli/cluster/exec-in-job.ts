@@ -16,7 +16,7 @@ import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { ClusterContext } from "./context.ts";
 import { followRun } from "./follow-run.ts";
-import { bareName } from "./object-name.ts";
+import { resolveRunName } from "./latest-run.ts";
 
 /** Returns the exit code of the command. */
 export async function execInJob(
@@ -26,7 +26,7 @@ export async function execInJob(
   cluster: ClusterContext,
 ): ReturnType<typeof followRun> {
   const { client, namespace } = cluster;
-  const owner = await client.of(workflowRuns).get({ name: bareName(workflowRuns, runName), namespace });
+  const owner = await client.of(workflowRuns).get({ name: await resolveRunName(runName, cluster), namespace });
   const [id, { phase, steps, workflowRunName, attempt = 1, collision = 0, opened }] = selectJob(
     owner,
     job?.split("/")[0],

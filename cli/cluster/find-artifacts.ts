@@ -11,6 +11,7 @@ import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { ClusterContext } from "./context.ts";
 import { readFailedStepArtifacts } from "./failed-step-artifacts.ts";
+import { isLatestAlias, resolveRunName } from "./latest-run.ts";
 import { bareName } from "./object-name.ts";
 
 type ListedArtifact = ArtifactEntry & { readonly failedStep?: string };
@@ -20,14 +21,15 @@ type Holder =
   | { readonly kind: "WorkflowRun"; readonly object: WorkflowRun };
 
 /**
- * Returns the Run with this name or, if there is no such Run or the name has the prefix `workflowrun/`, the WorkflowRun.
+ * Returns the Run with this name or, if there is no such Run, the WorkflowRun. `workflowrun/NAME` and `WORKFLOW@latest` are never Runs.
  *
  * @throws StatusError 404 about the Run when there is neither
  */
-export async function findHolder(text: string, { client, namespace }: ClusterContext): Promise<Holder> {
-  const ref = { name: bareName(workflowRuns, bareName(runs, text)), namespace };
+export async function findHolder(text: string, cluster: ClusterContext): Promise<Holder> {
+  const { client, namespace } = cluster;
+  const ref = { name: bareName(runs, await resolveRunName(text, cluster)), namespace };
   const workflowRun = async () => ({ kind: "WorkflowRun", object: await client.of(workflowRuns).get(ref) }) as const;
-  if (bareName(workflowRuns, text) !== text) return workflowRun();
+  if (bareName(workflowRuns, text) !== text || isLatestAlias(text)) return workflowRun();
   try {
     return { kind: "Run", object: await client.of(runs).get(ref) };
   } catch (missing) {

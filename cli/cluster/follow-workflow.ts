@@ -28,11 +28,18 @@ import { gateAnnouncer } from "./workflow-gates.ts";
 /** A longer final tree only counts the successful instances of a matrix, so that the failures are easy to find. */
 const maxUnfoldedLines = 500;
 
+/** The state of a run before a Retry. */
+export interface EarlierWork extends WholeRun {
+  /** The Runs of the steps of all earlier attempts. */
+  readonly runNames: ReadonlySet<string>;
+}
+
 /**
  * Shows the progress of a WorkflowRun until it finishes: as a live tree on a terminal, and as plain lines otherwise.
  *
  * @param output whether to also show the output of the steps
  * @param mayStop whether Ctrl-C offers to stop the run; otherwise Ctrl-C only stops watching
+ * @param earlier work whose progress and output are not shown again
  * @returns 0 if the run succeeded, 1 if it failed, and 130 after Ctrl-C
  */
 export async function followWorkflowRun(
@@ -40,12 +47,14 @@ export async function followWorkflowRun(
   output: boolean,
   mayStop: boolean,
   cluster: ClusterContext,
+  earlier?: EarlierWork,
 ): Promise<ExitCode> {
   const { env, client, namespace } = cluster;
   const { clock, out } = env;
   const run = await client.of(workflowRuns).get({ name, namespace });
   const order = await orderOf(run, cluster);
-  const display = out.isTerminal ? new LiveDisplay(out, clock, () => order) : new PlainDisplay(out, clock);
+  const known = earlier && { workflowRuns: [earlier.run], used: earlier.used, runs: [], waits: [] };
+  const display = out.isTerminal ? new LiveDisplay(out, clock, () => order) : new PlainDisplay(out, clock, known);
   const leaving = new AbortController();
   const { signal } = leaving;
   const announceGates = gateAnnouncer((text) => signal.aborted || display.note(text), cluster);
@@ -61,7 +70,9 @@ export async function followWorkflowRun(
   try {
     if (output) {
       const { steps: begun } = stepRuns(run, await readFamily(run, cluster));
-      const show = (step: StepRun) => showStep(step, display, cluster, signal);
+      const show = async (step: StepRun) => {
+        if (!earlier?.runNames.has(step.runName)) await showStep(step, display, cluster, signal);
+      };
       whole = await followSteps(run, { begun, show, onChange, signal }, cluster);
     } else {
       whole = await watchWorkflowRun(run, { onChange, signal }, cluster);

@@ -1,4 +1,5 @@
 import type { KubeObject } from "#api/meta.ts";
+import { workflowRuns } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { wasAbortedBy } from "../aborted.ts";
 import type { Environment } from "../environment.ts";
@@ -6,12 +7,13 @@ import { CliError, errorLines } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
+import { resolveRunName } from "./latest-run.ts";
 import { bareName } from "./object-name.ts";
 
 /**
  * Runs `work` for each name. Reports a failure and continues with the next name.
  *
- * @param names object names, optionally prefixed with their kind
+ * @param names object names, optionally prefixed with their kind. A WorkflowRun can also be `WORKFLOW@latest`.
  * @param work handles one name, and may return an exit code
  * @returns the first exit code that is not 0
  */
@@ -20,7 +22,10 @@ export const forEachName = (
   names: readonly string[],
   cluster: ClusterContext,
   work: (name: string) => Promise<ExitCode | undefined>,
-): Promise<ExitCode> => forEachItem(new Set(names.map((text) => bareName(resource, text))), cluster, work);
+): Promise<ExitCode> =>
+  forEachItem(new Set(names.map((text) => bareName(resource, text))), cluster, async (name) =>
+    work(resource === workflowRuns ? await resolveRunName(name, cluster) : name),
+  );
 
 /** Like {@link forEachName}, for any items. */
 export async function forEachItem<T>(

@@ -1,5 +1,6 @@
-/** Shows the gates that a WorkflowRun is waiting for, and the commands that approve them. */
+/** Shows the gates that a WorkflowRun is waiting for, and the commands that approve or reject them. */
 
+import type { Approvers } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
 import { defaultGateMessage } from "#api/workflow-phases.ts";
@@ -35,21 +36,40 @@ function waitingGates(run: WorkflowRun, used: UsedRuns, callers: readonly string
 
 type GateContext = Pick<ClusterContext, "client" | "env">;
 
-/** Returns the outputs that a gate declares, by name. */
-export async function gateOutputs({ run, job, step }: Gate, { client }: Pick<GateContext, "client">) {
+/** Returns a gate as the run has saved it or, if that copy cannot be read, as the current Workflow defines it. */
+async function gateSpec({ run, job, step }: Gate, { client }: Pick<GateContext, "client">) {
   const { plainJobs } = await import("#workflows/plain/jobs.ts");
+  const { readRunSnapshot } = await import("#sdk/workflows/run-snapshot.ts");
   const { submittedWorkflow } = await import("#sdk/workflows/submitted-workflow.ts");
   const { metadata, spec } = run;
-  const carried = spec.jobs ?? (await submittedWorkflow(client, run))?.jobs;
+  const saved =
+    spec.jobs ??
+    (await readRunSnapshot(client, run))?.workflow?.spec.jobs ??
+    (await submittedWorkflow(client, run))?.jobs;
   const workflow = { namespace: metadata.namespace, name: spec.workflowRef?.name ?? "" };
-  const jobs = plainJobs({ jobs: carried ?? (await client.of(workflows).get(workflow)).spec.jobs });
-  const steps = jobs[job.split(".")[0] ?? ""]?.steps;
-  return Object.entries(steps?.find(({ name }) => name === step)?.suspend?.outputs ?? {});
+  const jobs = plainJobs({ jobs: saved ?? (await client.of(workflows).get(workflow)).spec.jobs });
+  return jobs[job.split(".")[0] ?? ""]?.steps?.find(({ name }) => name === step)?.suspend;
+}
+
+/** Returns the outputs that a gate declares, by name. */
+export async function gateOutputs(gate: Gate, context: Pick<GateContext, "client">) {
+  return Object.entries((await gateSpec(gate, context))?.outputs ?? {});
+}
+
+function approversText({ run, job, step }: Gate, approvers: Approvers | undefined): string {
+  const anyone = "anyone who may create WorkflowActions";
+  const status = run.status?.jobs?.[job]?.steps?.find(({ name }) => name === step);
+  if (!status?.gate?.restricted) return anyone;
+  if (approvers === undefined) return "restricted, but the definition of the gate could not be read";
+  const { users = [], groups = [], excludeSubmitter } = approvers;
+  const names = [...users.map((user) => `user ${user}`), ...groups.map((group) => `group ${group}`)];
+  const exception = excludeSubmitter ? ", except the users who submitted the run or changed its inputs" : "";
+  return `${names.join(", ") || anyone}${exception}`;
 }
 
 const shellWord = (text: string) => (/^[\w./=,:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
-/** @param flags additional flags for the command that approves the gate */
+/** @param flags additional flags for the commands that approve and reject the gate */
 export async function describeGate(
   gate: Omit<WaitingGate, "key">,
   context: GateContext,
@@ -57,17 +77,16 @@ export async function describeGate(
 ): Promise<string[]> {
   const { run, selector, label, message } = gate;
   // Without the Workflow, the command is still useful, because a Resume reports which required output is missing.
-  const outputs = await gateOutputs(gate, context).catch(() => []);
+  const spec = await gateSpec(gate, context).catch(() => undefined);
+  const outputs = Object.entries(spec?.outputs ?? {});
   // The default of a choice is often "no", so the command leaves every choice to the approver.
   const asked = outputs.filter(([, output]) => output.default === undefined || output.options !== undefined);
   // A gate in a called Workflow belongs to the child run, so resuming the parent would not open it.
-  const words = [
-    ...["workflow", "resume", run.metadata.name, "-n", run.metadata.namespace ?? "", ...flags],
-    ...["--node-field-selector", selector],
-    ...asked.flatMap(([name]) => ["--set-output", `${name}=VALUE`]),
-  ];
+  const target = [run.metadata.name, "-n", run.metadata.namespace ?? "", ...flags, "--node-field-selector", selector];
+  const command = (...words: string[]) => `    ${context.env.invokedAs} workflow ${words.map(shellWord).join(" ")}`;
   return [
     `${label} is waiting for approval${message && message !== defaultGateMessage ? `: ${message}` : ""}`,
+    `  Approvers: ${approversText(gate, spec?.approvers)}`,
     ...outputs.flatMap(([name, { options, default: fallback }]) => {
       const note = fallback === undefined ? "" : ` (default: ${fallback})`;
       if (options !== undefined) return [`  The output ${name} must be one of: ${options.join(", ")}${note}`];
@@ -76,7 +95,9 @@ export async function describeGate(
         : [`  The output ${name} is "${fallback}", unless you set it with --set-output`];
     }),
     "  To approve it, run:",
-    `    ${context.env.invokedAs} ${words.map(shellWord).join(" ")}`,
+    command("resume", ...target, ...asked.flatMap(([name]) => ["--set-output", `${name}=VALUE`])),
+    "  To reject it, run:",
+    command("stop", ...target),
   ].map((line) => printable(line));
 }
 

@@ -1,11 +1,10 @@
-import { artifactState, describeLifetime, describeLoss } from "#api/artifact-expiry.ts";
+import { artifactState, describeLifetime } from "#api/artifact-expiry.ts";
 import { readArtifactLifetime } from "#kube/artifact-owner.ts";
-import { createArtifacts } from "#sdk/artifacts/artifacts.ts";
-import { isLocalName } from "#sdk/artifacts/local-names.ts";
 import { size } from "#sdk/text.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { deleteArtifacts } from "../cluster/delete-artifacts.ts";
-import { artifactsOf, findHolder, longName, pickArtifact } from "../cluster/find-artifacts.ts";
+import { type DownloadFlags, downloadAll, downloadArtifact } from "../cluster/download-artifacts.ts";
+import { artifactsOf, findHolder, longName } from "../cluster/find-artifacts.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -15,11 +14,6 @@ import { type AddCommand, withExamples } from "./command.ts";
 
 interface ListFlags extends ClusterFlags {
   readonly output?: string;
-}
-
-interface DownloadFlags extends ClusterFlags {
-  readonly to?: string;
-  readonly overwrite?: true;
 }
 
 /** `krt artifact` */
@@ -46,17 +40,27 @@ export const addArtifact: AddCommand = (parent, env, end) => {
   const download = artifact
     .command("download")
     .description(
-      "Downloads an artifact through one of the Runtime's Pods, and verifies its size and digest. An interrupted download resumes where it stopped.",
+      "Downloads an artifact through one of the Runtime's Pods, and verifies its size and digest. Without ARTIFACT, downloads all artifacts of the run into a directory. An interrupted download resumes where it stopped.",
     )
     .argument("<NAME>", "name of a Run or a WorkflowRun")
-    .argument("<ARTIFACT>", "name of the artifact, JOB/ARTIFACT, or JOB/STEP/ARTIFACT for a failed step")
-    .option("--to <file>", "destination file (default: the artifact's name, with .tar.gz appended for a directory)")
-    .option("--overwrite", "replace the file if it already exists")
-    .action(async (name: string, artifactName: string, flags: DownloadFlags) => {
-      end(await inCluster(flags, env, (cluster) => downloadArtifact(name, artifactName, flags, cluster)));
+    .argument("[ARTIFACT]", "name of the artifact, JOB/ARTIFACT, or JOB/STEP/ARTIFACT for a failed step")
+    .option(
+      "--to <path>",
+      "destination file (default: the artifact's name, with .tar.gz appended for a directory), or directory for all artifacts (default: the run's name)",
+    )
+    .option("--overwrite", "replace files that already exist")
+    .action(async (name: string, artifactName: string | undefined, flags: ClusterFlags & DownloadFlags) => {
+      end(
+        await inCluster(flags, env, (cluster) =>
+          artifactName === undefined
+            ? downloadAll(name, flags, cluster)
+            : downloadArtifact(name, artifactName, flags, cluster),
+        ),
+      );
     });
   withExamples(withClusterOptions(download), env, "artifact download", [
     ["Download an artifact to a specific file", "artifact download ci-x7k2p build/dist.tgz --to /tmp/dist.tgz"],
+    ["Download all artifacts of a Workflow's latest run", "artifact download ci@latest --to results"],
   ]);
 
   const remove = artifact
@@ -121,66 +125,4 @@ async function listArtifacts(name: string, format: string | undefined, cluster: 
     );
   }
   return exitCodes.succeeded;
-}
-
-async function downloadArtifact(
-  name: string,
-  artifact: string,
-  flags: DownloadFlags,
-  cluster: ClusterContext,
-): Promise<ExitCode> {
-  const { env, client } = cluster;
-  const holder = await findHolder(name, cluster);
-  const entry = pickArtifact(await artifactsOf(holder, cluster), artifact, name);
-  const state = artifactState(entry.ref, await readArtifactLifetime(client, holder.object), env.clock.now());
-  if (state !== "Available") {
-    throw new CliError(`artifact "${artifact}" of ${name} ${describeLoss(state)}`, {
-      exitCode: exitCodes.failed,
-      advice: "Run its job again to produce a new one.",
-    });
-  }
-  const path =
-    flags.to ?? `${entry.name}${entry.ref.type === "Directory" && !/\.t(ar\.)?gz$/.test(entry.name) ? ".tar.gz" : ""}`;
-  if (flags.to === undefined && !isLocalName(path)) {
-    throw new CliError(`${path} is not a valid file name on this machine`, {
-      advice: "Choose another file with --to.",
-    });
-  }
-  const artifacts = createArtifacts({ client, files: env.downloads, clock: env.clock, random: env.random });
-  try {
-    await artifacts.download(entry, path, {
-      overwrite: flags.overwrite === true,
-      signal: env.interrupted,
-      ...(env.err.isTerminal && {
-        onProgress: (bytes, of) => env.err.write(Buffer.from(`\r${size(bytes)} of ${size(of)}   `)),
-      }),
-    });
-  } catch (error) {
-    if (env.interrupted.aborted) return exitCodes.interrupted;
-    throw readable(error, path);
-  } finally {
-    if (env.err.isTerminal) env.err.write(Buffer.from("\r\u001b[K"));
-  }
-  env.out.write(`${path}\n`);
-  return exitCodes.succeeded;
-}
-
-/** Converts download errors and file system errors into CliErrors. */
-function readable(error: unknown, path: string): unknown {
-  if (!(error instanceof Error)) return error;
-  if (error.name === "ArtifactNotReadableError")
-    return new CliError(error.message, { exitCode: exitCodes.failed, cause: error });
-  if (error.name === "ArtifactDamagedError") {
-    return new CliError(error.message, {
-      exitCode: exitCodes.failed,
-      cause: error,
-      advice: "No file was written. Try again.",
-    });
-  }
-  const { code } = error as { code?: unknown };
-  if (typeof code !== "string") return error;
-  return new CliError(`cannot write ${path}: ${error.message}`, {
-    cause: error,
-    advice: "Choose another file with --to.",
-  });
 }

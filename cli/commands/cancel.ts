@@ -4,6 +4,7 @@ import { cancelFunction, functionInsteadOfRun } from "#sdk/functions/run-handle.
 import { cancelRun, hasEnded } from "#sdk/runs/runs.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { forEachItem } from "../cluster/for-each-name.ts";
+import { isLatestAlias } from "../cluster/latest-run.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { endOf } from "../cluster/run-end.ts";
@@ -49,11 +50,11 @@ async function cancel(name: string, { message }: Flags, cluster: ClusterContext)
     const isDone = isBatchDone(await changeBatch(batch, { cancel: true }, cluster));
     return `Batch ${batch} ${isDone ? "has already ended" : "is being cancelled"}`;
   }
-  if (name.includes("/")) {
+  if (name.includes("/") || isLatestAlias(name)) {
     const flow = bareName(workflowRuns, name);
     throw new CliError(`cannot cancel "${name}", because it is not a Run or a Batch`, {
       advice:
-        flow === name
+        flow === name && !isLatestAlias(name)
           ? `To delete an object, run \`${invokedAs} delete KIND/NAME\`.`
           : `To stop it, run \`${invokedAs} workflow stop ${flow}\`.`,
     });

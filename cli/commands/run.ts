@@ -1,3 +1,4 @@
+import { Option } from "commander";
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { createRun } from "#sdk/runs/runs.ts";
@@ -6,6 +7,7 @@ import { warnAboutLanguage } from "../advice/script-language.ts";
 import { inCluster } from "../cluster/context.ts";
 import { followRun } from "../cluster/follow-run.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
+import { runtimeOfWorkspace } from "../cluster/run-workspace.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import {
@@ -23,6 +25,7 @@ interface Flags extends ClusterFlags, LabelFlags, LimitFlags {
   readonly runtime: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly isolated?: true;
+  readonly workspace?: string;
   readonly timeout?: number;
   readonly retries?: number;
   readonly file?: string;
@@ -45,6 +48,9 @@ export const addRun: AddCommand = (parent, env, end) => {
     .option("--env <name=value>", "set an environment variable for the program (repeatable)", pairs)
     .addOption(limitOption())
     .option("--isolated", "run in a fresh Pod, and delete the Pod afterwards")
+    .addOption(
+      new Option("--workspace <name>", "run in this PersistentWorkspace, on its Runtime").conflicts("isolated"),
+    )
     .option("--timeout <duration>", "time limit for each attempt, e.g. 90s", duration)
     .option("--retries <number>", "number of times to retry a failed Run (default: 0)", wholeNumber(0))
     .option("--name <name>", "name of the Run (default: a generated name)")
@@ -60,8 +66,11 @@ export const addRun: AddCommand = (parent, env, end) => {
       if (flags.file !== "-" && env.files.hasInput()) env.err.write(noInput);
       end(
         await inCluster(flags, env, async (cluster) => {
-          await warnAboutLanguage(flags.file, script, flags.runtime, cluster);
-          const created = await createRun(run, cluster);
+          const requested = command.getOptionValueSource("runtime") === "default" ? undefined : flags.runtime;
+          const runtime =
+            (flags.workspace && (await runtimeOfWorkspace(flags.workspace, requested, cluster))) || flags.runtime;
+          await warnAboutLanguage(flags.file, script, runtime, cluster);
+          const created = await createRun({ ...run, spec: { ...run.spec, runtime } }, cluster);
           if (flags.detach) env.out.write(`${created.metadata.name}\n`);
           return flags.detach ? exitCodes.succeeded : followRun(created, cluster);
         }),
@@ -73,6 +82,7 @@ export const addRun: AddCommand = (parent, env, end) => {
       "Run a script on another Runtime, with an environment variable and a timeout",
       "run -r python --file train.py --env EPOCHS=3 --timeout 10m",
     ],
+    ["List the files of a PersistentWorkspace", "run --workspace data -- ls -l"],
     ["Run a script from standard input in the background", "run --file - -d < job.sh"],
   ]);
 };
@@ -100,6 +110,7 @@ export function runOf(args: readonly string[], script: string | undefined, flags
       ...(env === undefined ? {} : { env: Object.entries(env).map(([key, value]) => ({ name: key, value })) }),
       ...(flags.limit && { resources: { limits: flags.limit } }),
       ...(flags.isolated && { isolation: "Pod" }),
+      ...(flags.workspace === undefined ? {} : { workspace: { name: flags.workspace } }),
       ...(timeout === undefined ? {} : { timeout: formatDuration(timeout) }),
       ...(retries === 0 ? {} : { retryPolicy: { maxAttempts: retries + 1 } }),
     },

@@ -1,20 +1,18 @@
 import { InvalidArgumentError, Option } from "commander";
-import { isFromArchive } from "#api/archive-api.ts";
-import { causeIn } from "#api/causes.ts";
 import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { adviceFor } from "#api/reason-advice.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { listAll } from "#kube/client.ts";
 import { printable } from "#sdk/text.ts";
 import { ActionError, performAction } from "#sdk/workflows/action-request.ts";
-import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import { jobSelector, rerunParameters } from "#sdk/workflows/rerun.ts";
 import { withoutUndefined } from "#util/json.ts";
+import { actionError, admissionError } from "../cluster/action-errors.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
-import { clusterError, nameAdvice } from "../cluster/errors.ts";
-import { forEachName } from "../cluster/for-each-name.ts";
+import { readEarlierWork } from "../cluster/follow-retry.ts";
+import { type EarlierWork, followWorkflowRun } from "../cluster/follow-workflow.ts";
+import { forEachItem, forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -36,6 +34,7 @@ interface Flags extends ClusterFlags {
   readonly job?: string;
   readonly allJobs?: true;
   readonly dryRun?: true;
+  readonly follow?: true;
   readonly set?: Readonly<Record<string, string>>;
   readonly upload?: Readonly<Record<string, string>>;
   readonly timeout?: number;
@@ -109,6 +108,7 @@ const verbs: readonly Verb[] = [
     appliesTo: ({ status }) => status?.phase === "Failed",
     examples: [
       ["Retry the failed jobs", "workflow retry ci-x7k2p"],
+      ["Retry the latest run of a Workflow, and follow it", "workflow retry ci@latest --follow"],
       ["Show which jobs would run again", "workflow retry ci-x7k2p --dry-run"],
       ["Continue the failed jobs without repeating their finished steps", "workflow retry ci-x7k2p --from-failed-step"],
       ["Retry only the failed items of a batch job", "workflow retry ci-x7k2p --failed-items"],
@@ -144,6 +144,12 @@ Exit codes:
 
 const dryRunOption = () => new Option("--dry-run", "only show which jobs would run again").conflicts("output");
 
+const followOption = () =>
+  new Option(
+    "--follow",
+    "show new progress and step output, and exit with the result of the run; interrupting krt stops the run",
+  ).conflicts(["dryRun", "output", "wait"]);
+
 /** `krt workflow suspend|resume|stop|terminate|retry|skip NAME...` */
 export const addWorkflowActions: AddCommand = (parent, env, end) => {
   for (const verb of verbs) {
@@ -152,7 +158,7 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       .command(word)
       .summary(verb.summary)
       .description(verb.description)
-      .argument("[NAME...]", "names of WorkflowRuns")
+      .argument("[NAME...]", "names of WorkflowRuns, or WORKFLOW@latest")
       .option("-l, --selector <labels>", "select the WorkflowRuns that match this label selector")
       .option("--all", "select all WorkflowRuns in the namespace")
       .option("--timeout <duration>", "how long to wait for the result (default: 30s)", duration)
@@ -186,7 +192,7 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
         "replace an artifact input with a local file or folder (repeatable)",
         pairs,
       );
-      command.addOption(dryRunOption());
+      command.addOption(dryRunOption()).addOption(followOption());
     }
     if (verb.options.includes("skip")) {
       command.requiredOption(
@@ -196,7 +202,7 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       );
       command.option("--set-output <name=value>", "set an output of the skipped job (repeatable)", pairs);
       command.option("--message <text>", "reason for skipping");
-      command.addOption(dryRunOption());
+      command.addOption(dryRunOption()).addOption(followOption());
     }
     if (verb.options.includes("comment")) command.option("--message <text>", "comment to keep in the run's history");
     if (verb.options.includes("message")) command.option("--message <text>", "reason for stopping");
@@ -254,6 +260,7 @@ async function act(
   const uploads = flags.upload && (await (await import("../inputs/uploads.ts")).readUploads(flags.upload, env));
   const given = action === "Skip" ? skipParameters(flags) : parametersOf(action, flags);
   const after: WorkflowRun[] = [];
+  const followed = new Map<string, EarlierWork>();
   const code = await forEachName(workflowRuns, names, cluster, async (name) => {
     try {
       const parameters = uploads ? { retry: await retryWithUploads(given?.retry, uploads, name, cluster) } : given;
@@ -264,7 +271,10 @@ async function act(
       }
       const request = { namespace, name, action, ...(parameters && { parameters }) };
       const options = { wait: flags.wait, signal, ...(flags.timeout !== undefined && { timeoutMs: flags.timeout }) };
+      const earlier = flags.follow && (await readEarlierWork(name, cluster));
       const done = await performAction(request, { client, clock, random }, options);
+      const reopened = done.action.status?.resultingWorkflow?.name ?? done.action.spec.workflowRef.name;
+      if (earlier) followed.set(reopened, earlier);
       if (done.run !== undefined) after.push(done.run);
       if (format === undefined) env.out.write(`${resultLine(done.action)}\n`);
       return undefined;
@@ -278,7 +288,9 @@ async function act(
     const text = await show(after, { resource: workflowRuns, format, now: clock.now(), list: names.length > 1 });
     writeAs(format.as, env.out, text);
   }
-  return code;
+  const follow = ([name, earlier]: [string, EarlierWork]) => followWorkflowRun(name, true, true, cluster, earlier);
+  const result = await forEachItem(followed, cluster, follow);
+  return code || result;
 }
 
 async function retryWithUploads(
@@ -358,106 +370,4 @@ function oneJob(id: string, previous: string | undefined): string {
   if (previous !== undefined) throw new InvalidArgumentError("Specify --job only once.");
   if (id.trim() === "") throw new InvalidArgumentError("Specify the ID of a job.");
   return id;
-}
-
-/** Reports a rejection by admission with exit code 1, because code 2 means that the command line is invalid. */
-async function admissionError(thrown: unknown, cluster: ClusterContext): Promise<unknown> {
-  const error = await clusterError(thrown, cluster);
-  if (!(error instanceof CliError) || error.exitCode !== exitCodes.usage) return error;
-  const { message, details, cause } = error;
-  return new CliError(message, { details, cause, exitCode: exitCodes.failed });
-}
-
-const exitCodeOf: Readonly<Record<ActionError["code"], ExitCode>> = {
-  InvalidArgument: exitCodes.failed,
-  FailedPrecondition: exitCodes.failed,
-  PermissionDenied: exitCodes.failed,
-  NotFound: exitCodes.refused,
-  DeadlineExceeded: exitCodes.timeout,
-  Cancelled: exitCodes.interrupted,
-};
-
-async function actionError(
-  name: string,
-  verb: WorkflowActionVerb,
-  error: ActionError,
-  cluster: ClusterContext,
-  selector: string | undefined,
-): Promise<CliError> {
-  const { code, reason, action } = error;
-  const which = action === undefined ? "" : ` (WorkflowAction ${action})`;
-  const why = [reason, error.message].filter(Boolean).join(": ");
-  const advice =
-    code === "PermissionDenied" && reason === undefined
-      ? "Use --no-wait, or ask for permission to get and watch workflowactions."
-      : code === "NotFound"
-        ? await missingAdvice(name, cluster)
-        : filledIn(
-            adviceAfter(verb, reason, selector),
-            await runToAdvise(name, reason, cluster),
-            await gateToAdvise(name, error, cluster),
-            error,
-          );
-  return new CliError(`${verb} of ${name}: ${why}${which}`, {
-    exitCode: exitCodeOf[code],
-    cause: error,
-    ...(advice !== undefined && { advice }),
-  });
-}
-
-function adviceAfter(verb: WorkflowActionVerb, reason: string | undefined, selector = ""): string | undefined {
-  // The command in the general advice would not name the request that the user reviewed.
-  const namesRequest = selector.includes("startTime");
-  if ((verb === "Skip" || namesRequest) && reason === "InvalidOutputParameters")
-    return "Set each output with --set-output OUTPUT=VALUE.";
-  // The message explains a collision, and the general advice to delete the other object would destroy a run.
-  return reason === "NameCollision" ? undefined : adviceFor(reason);
-}
-
-/** Only a top-level run can be retried, so advice to retry a called run names its top-level run. */
-async function runToAdvise(name: string, reason: string | undefined, cluster: ClusterContext): Promise<string> {
-  if (reason !== "WorkflowCompleted" && reason !== "NothingToRetry" && reason !== "NothingToSkip") return name;
-  const { client, namespace } = cluster;
-  const visited = new Set<string>();
-  let top = name;
-  while (!visited.has(top)) {
-    visited.add(top);
-    const run = await client
-      .of(workflowRuns)
-      .get({ name: top, namespace })
-      .catch(() => undefined);
-    top = run?.metadata.ownerReferences?.find(({ kind }) => kind === workflowRuns.kind)?.name ?? top;
-  }
-  return top;
-}
-
-async function missingAdvice(name: string, cluster: ClusterContext): Promise<string> {
-  const { client, namespace } = cluster;
-  const run = await client
-    .of(workflowRuns)
-    .get({ name, namespace })
-    .catch(() => undefined);
-  return run !== undefined && isFromArchive(run)
-    ? `The run has finished and is only in the archive. To run it again, use \`krt workflow retry ${name}\`.`
-    : nameAdvice(workflowRuns, name, cluster);
-}
-
-/** Returns a selector for the current request of the error's gate, so that the advised command cannot approve a later request. */
-async function gateToAdvise(name: string, error: ActionError, { client, namespace }: ClusterContext): Promise<string> {
-  const gate = causeIn(error, "Gate");
-  if (gate === undefined) return "name=JOB/STEP";
-  const [job = "", step = ""] = gate.split("/");
-  const run = await client
-    .of(workflowRuns)
-    .get({ name, namespace })
-    .catch(() => undefined);
-  return gateSelector(job, run?.status?.jobs?.[job]?.steps?.find((each) => each.name === step) ?? { name: step });
-}
-
-/** Fills in the placeholders of the advice from the error, so that the user can paste the command. */
-function filledIn(advice: string | undefined, run: string, gate: string, error: ActionError): string | undefined {
-  return advice
-    ?.replace("NAME", run)
-    .replace("name=JOB/STEP", gate)
-    .replace("OUTPUT", causeIn(error, "GateOutput") ?? "OUTPUT");
 }

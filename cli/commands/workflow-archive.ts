@@ -6,7 +6,9 @@ import { StatusError } from "#kube/transport.ts";
 import { parseDuration } from "#util/duration.ts";
 import { timestamp } from "#util/time.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
-import { forEachName } from "../cluster/for-each-name.ts";
+import { forEachItem } from "../cluster/for-each-name.ts";
+import { findLatestRun, isLatestAlias } from "../cluster/latest-run.ts";
+import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -95,7 +97,9 @@ function timeOf(flag: string, text: string | undefined, now: number): string | u
 const nameLine = ({ metadata }: WorkflowRun): string => `workflowrun/${metadata.uid}\n`;
 
 const deleteArchived = (names: readonly string[], cluster: ClusterContext): Promise<ExitCode> =>
-  forEachName(workflowRuns, names, cluster, async (name) => {
+  forEachItem(new Set(names.map((text) => bareName(workflowRuns, text))), cluster, async (given) => {
+    // If the latest run is not archived yet, its name could belong to an older run in the archive.
+    const name = isLatestAlias(given) ? (await findLatestRun(given, cluster)).run.metadata.uid : given;
     await cluster.client.of(archivedWorkflowRuns).delete({ name, namespace: cluster.namespace }).catch(explainMissing);
     cluster.env.out.write(`WorkflowRun ${name} deleted from the archive\n`);
     return undefined;

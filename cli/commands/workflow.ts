@@ -1,8 +1,8 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { workflowRuns, workflows } from "#api/resources.ts";
+import { workflows } from "#api/resources.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { followWorkflowRun } from "../cluster/follow-workflow.ts";
-import { bareName } from "../cluster/object-name.ts";
+import { resolveRunName } from "../cluster/latest-run.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { addVerbs } from "../kinds/commands.ts";
 import { kinds } from "../kinds/kinds.ts";
@@ -24,7 +24,10 @@ interface WatchFlags extends ClusterFlags {
 
 /** `krt workflow` */
 export const addWorkflow: AddCommand = (parent, env, end) => {
-  const workflow = parent.command("workflow").alias("wf").description("run, watch and manage workflows");
+  const workflow = parent.command("workflow").alias("wf").summary("run, watch and manage workflows");
+  workflow.description(
+    "Runs, watches and manages workflows. In place of the name of a WorkflowRun, you can write WORKFLOW@latest for the latest run of a Workflow, or @latest for the latest run in the namespace.",
+  );
   workflow.showHelpAfterError(`     See ${env.invokedAs} workflow --help.`);
   for (const add of [
     addWorkflowRun,
@@ -58,7 +61,7 @@ const addWorkflowVerbs: AddCommand = (parent, env, end) => {
   get
     .summary("show WorkflowRuns as trees")
     .description(
-      "Shows the jobs, steps, outputs and artifacts of WorkflowRuns, as a tree or in another output format. The waiting gates and the errors of the failed steps follow the tree.",
+      "Shows the jobs, steps, outputs and artifacts of WorkflowRuns, as a tree or in another output format. The inputs, the waiting gates and the errors of the failed steps follow the tree.",
     )
     .option("--expand", "show every successful instance of a matrix, instead of only their number");
 };
@@ -73,16 +76,17 @@ const addWorkflowWatch: AddCommand = (parent, env, end) => {
     .command("watch")
     .summary("watch a WorkflowRun until it finishes")
     .description("Shows a WorkflowRun as a tree that updates live, and exits with the result of the run.")
-    .argument("<NAME>", "name of a WorkflowRun")
+    .argument("<NAME>", "name of a WorkflowRun, or WORKFLOW@latest")
     .option("--output", "also show the output of the steps")
     .action(async (name: string, flags: WatchFlags) => {
       end(
-        await inCluster(flags, env, (cluster) =>
-          followWorkflowRun(bareName(workflowRuns, name), flags.output === true, false, cluster),
+        await inCluster(flags, env, async (cluster) =>
+          followWorkflowRun(await resolveRunName(name, cluster), flags.output === true, false, cluster),
         ),
       );
     });
   withExamples(withClusterOptions(command), env, "workflow watch", [
     ["Watch a run until it finishes", "workflow watch ci-x7k2p"],
+    ["Watch the latest run of a Workflow", "workflow watch ci@latest"],
   ]);
 };

@@ -12,7 +12,7 @@ import type { RunVerb } from "./types.ts";
 export const explain: RunVerb = async ({ words, flags, parent }, env) => {
   const print = (lines: readonly string[]) => env.out.write(lines.map((line) => `${printable(line)}\n`).join(""));
   const [first, second] = words;
-  if (first === undefined || (parent === undefined && second === undefined && !first.includes("/"))) {
+  if (first === undefined || (parent === undefined && second === undefined && !/[/@]/.test(first))) {
     print(first === undefined ? listLines() : explainLines(first));
     return exitCodes.succeeded;
   }

@@ -5,6 +5,7 @@ import { isNotFound } from "#kube/transport.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { namespaceProblem } from "../cluster/errors.ts";
 import { forEachItem } from "../cluster/for-each-name.ts";
+import { isLatestAlias, resolveRunName } from "../cluster/latest-run.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { isFiltered, isInvisible, selectionsOf } from "./filters.ts";
@@ -63,7 +64,7 @@ export function parseTargets({ kind: stated, names }: Names, bare = runOrFunctio
   const targets = names.map((text): Target => {
     if (text.includes(",") && text.split(",").every((word) => findKind(word)))
       throw new CliError(`"${text}" lists several kinds`, { advice: "Run the command once for each kind." });
-    if (!text.includes("/")) return { kind: stated ?? bare, name: text };
+    if (!text.includes("/")) return { kind: stated ?? (isLatestAlias(text) ? kinds.workflowruns : bare), name: text };
     const [word = "", name = "", ...more] = text.split("/");
     if (name === "" || more.length > 0)
       throw new CliError(`"${text}" is not a valid name`, { advice: "Use NAME or KIND/NAME." });
@@ -117,14 +118,26 @@ export async function read({ kind, name }: Target, cluster: ClusterContext): Pro
   throw new CliError(`Run "${name}" is not a ${kind.word}`, { advice: `Refer to it as run/${name}.`, exitCode });
 }
 
+/** Resolves `WORKFLOW@latest`, which is a run even in `krt get workflow ci@latest`. */
+async function withLatestRun(target: Target, cluster: ClusterContext): Promise<Target> {
+  const { kind, name } = target;
+  const isOfWorkflow = [kinds.workflowruns, kinds.workflows].some(({ resource }) => resource === kind.resource);
+  if (!isOfWorkflow || !isLatestAlias(name)) return target;
+  return {
+    kind: kind.resource === kinds.workflowruns.resource ? kind : kinds.workflowruns,
+    name: await resolveRunName(name, cluster),
+    hasPrefix: true,
+  };
+}
+
 /** Runs `work` for each target, or for its fallback if only that exists. Reports a failure and continues with the next target. */
 export const forEachTarget = (
   targets: readonly Target[],
   cluster: ClusterContext,
   work: (target: Target) => Promise<ExitCode | undefined>,
 ): Promise<ExitCode> =>
-  forEachItem(targets, cluster, (target) =>
-    work(target).catch(async (error: unknown) => {
+  forEachItem(targets, cluster, async (target) =>
+    work(await withLatestRun(target, cluster)).catch(async (error: unknown) => {
       const { fallback: kind } = target.kind;
       const isMissing = isNotFound(error instanceof CliError ? error.cause : error);
       if (kind === undefined || !isMissing || target.uid !== undefined) throw error;

@@ -12,6 +12,7 @@ import { orderOf } from "../cluster/follow-workflow.ts";
 import { readExecLines } from "../cluster/workflow-execs.ts";
 import { readFailureLines } from "../cluster/workflow-failures.ts";
 import { readGateLines } from "../cluster/workflow-gates.ts";
+import { readInputLines } from "../cluster/workflow-inputs.ts";
 import { showWorkflowLogs } from "../cluster/workflow-logs.ts";
 import type { ExitCode } from "../exit-codes.ts";
 import { describeObject, section, table } from "../output/describe.ts";
@@ -65,7 +66,7 @@ function actionLines({ status }: WorkflowRun): string[] {
   return table(["TIME", "ATTEMPT", "ACTION", "USER", "DETAILS"], rows);
 }
 
-/** Returns the tree of a run's jobs, followed by its sources, its waiting gates and its failures. */
+/** Returns the tree of a run's jobs, followed by its sources, its inputs, its waiting gates and its failures. */
 export async function treeLines(run: WorkflowRun, { expand }: VerbFlags, cluster: ClusterContext): Promise<string[]> {
   const { env } = cluster;
   const order = await orderOf(run, cluster);
@@ -74,7 +75,7 @@ export async function treeLines(run: WorkflowRun, { expand }: VerbFlags, cluster
   const lines = renderTree(run, { ...options, foldMatrices: expand !== true });
   const sources = sourceLines(run);
   if (sources.length > 0) lines.push("", ...sources);
-  for (const read of [readGateLines, readFailureLines]) {
+  for (const read of [readInputLines, readGateLines, readFailureLines]) {
     const paragraph = await read({ run, used }, cluster);
     if (paragraph.length > 0) lines.push("", ...paragraph);
   }

@@ -14,20 +14,36 @@ import { isMany, type View, type Wait } from "./view.ts";
 /** The phase of a step, job or Run, and the line that reports it. */
 interface Fact {
   readonly phase: string;
+  readonly attempt: number;
   readonly line: string;
+}
+
+/** A new phase of the step, job or Run that `key` identifies. */
+export interface Change {
+  readonly line: string;
+  readonly key: string;
+  /** Set if a running step has started or stopped waiting for capacity. */
+  readonly queue?: "joined" | "left";
 }
 
 /**
  * Returns one line for each change between two views: `build/checkout Running`, `build/checkout Succeeded 0.2s`. It compares states,
  * so a missed view can omit lines but never produces a wrong one.
+ *
+ * @param accept is called for each new phase, and returns whether to include its line
  */
-export function changeLines(before: View | undefined, after: View): string[] {
+export function changeLines(before: View | undefined, after: View, accept = (_: Change) => true): string[] {
   const old = before === undefined ? new Map<string, Fact>() : factsOf(before);
-  const lines: string[] = [];
-  for (const [key, { phase, line }] of factsOf(after)) {
-    if (old.get(key)?.phase !== phase) lines.push(line);
+  const changes: Change[] = [];
+  for (const [key, { phase, attempt, line }] of factsOf(after)) {
+    const known = old.get(key);
+    const from = known?.attempt === attempt ? known.phase : undefined;
+    if (from === "Running" && phase === "Queued") changes.push({ key, line, queue: "joined" });
+    else if (from === "Queued" && phase === "Running") changes.push({ key, line, queue: "left" });
+    else if (from !== phase) changes.push({ key, line });
   }
   const reported = new Set((before?.waits ?? []).map(waitKey));
+  const lines = changes.filter(accept).map(({ line }) => line);
   return [...lines, ...after.waits.filter((wait) => !reported.has(waitKey(wait))).map(waitLine)];
 }
 
@@ -96,7 +112,7 @@ function fact(key: string, label: string, status: ReportedStatus): [string, Fact
   const { phase, attempt = 1 } = status;
   const number = attempt > 1 ? ` (attempt ${attempt})` : "";
   const line = `${label} ${phase}${number}${durationOf(status)}${whyOf(status)}`;
-  return [key, { phase: `${phase} ${attempt}`, line }];
+  return [key, { phase, attempt, line }];
 }
 
 function durationOf(times: JobTimes): string {

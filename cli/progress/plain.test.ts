@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { Capture } from "../testing/capture.ts";
-import { aRun } from "../testing/objects.ts";
+import { aRun, at, aWorkflowRun } from "../testing/objects.ts";
 import { PlainDisplay } from "./plain.ts";
 import type { View } from "./view.ts";
+import { longWaitMs } from "./waits.ts";
 
 const running: View = { workflowRuns: [], runs: [aRun("hello", { phase: "Running" })], waits: [] };
 const ended: View = { workflowRuns: [], runs: [aRun("hello", { phase: "Succeeded" })], waits: [] };
@@ -22,6 +23,33 @@ test("output that arrives just after a phase change is printed before it", () =>
   display.log({ label: "hello", stream: "stdout", text: "last words" });
   clock.advance(100);
   expect(out.take()).toEqual(["hello Running", "hello | last words", "hello Succeeded"]);
+});
+
+function firstStep(queuedSince?: string): View {
+  const steps = [{ name: "a", phase: "Running" as const }];
+  const build = { phase: "Running" as const, steps, ...(queuedSince && { queuedSince }) };
+  return { workflowRuns: [aWorkflowRun("ci-1", { build })], runs: [], waits: [] };
+}
+
+test.each([
+  ["a short wait for capacity is not printed", longWaitMs - 1, ["build/a Running"]],
+  ["a long wait for capacity is printed", longWaitMs, ["build/a Running", "build/a Queued", "build/a Running"]],
+])("%s", (_, waitMs, lines) => {
+  const { out, clock, display } = setup();
+  display.update(firstStep());
+  display.update(firstStep(at(0)));
+  clock.advance(waitMs);
+  display.update(firstStep());
+  clock.advance(2 * longWaitMs);
+  expect(out.take()).toEqual(lines);
+});
+
+test("a step that is already queued is printed at once", () => {
+  const { out, display } = setup();
+  display.update(firstStep(at(0)));
+  display.update(firstStep());
+  display.end();
+  expect(out.take()).toEqual(["build/a Queued", "build/a Running"]);
 });
 
 test("a note is printed after the changes that preceded it", () => {

@@ -1,10 +1,11 @@
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { paint } from "#sdk/text.ts";
 import type { Output } from "../environment.ts";
-import { changeLines } from "./changes.ts";
+import { type Change, changeLines } from "./changes.ts";
 import type { Display } from "./display.ts";
 import { type LogLine, separator } from "./log-line.ts";
 import type { View } from "./view.ts";
+import { longWaitMs } from "./waits.ts";
 
 /**
  * A phase change and a program's last output arrive separately, and the phase can arrive first. The phase is delayed by this long, so
@@ -19,17 +20,19 @@ export class PlainDisplay implements Display {
   #view: View | undefined;
   #held: string[] = [];
   #cancelHold: Cancel | undefined;
+  /** Cancels the `Queued` lines that are not printed yet, by the key of their step. */
+  readonly #queued = new Map<string, Cancel>();
 
-  constructor(out: Output, clock: Clock) {
+  /** @param known a state that the user has already seen */
+  constructor(out: Output, clock: Clock, known?: View) {
+    this.#view = known;
     this.#out = out;
     this.#clock = clock;
   }
 
   update(view: View): void {
-    this.#held.push(...changeLines(this.#view, view));
+    for (const line of changeLines(this.#view, view, (change) => this.#isPrintedNow(change))) this.#print(line);
     this.#view = view;
-    if (this.#held.length === 0) return;
-    this.#cancelHold ??= this.#clock.after(holdMs, () => this.#release());
   }
 
   log({ label, stream, text }: LogLine): void {
@@ -46,7 +49,26 @@ export class PlainDisplay implements Display {
   hold(): void {}
 
   end(): void {
+    for (const cancel of this.#queued.values()) cancel();
     this.#release();
+  }
+
+  /** A job can pass through the queue even if a Pod is free, so only a long wait is printed. */
+  #isPrintedNow({ key, line, queue }: Change): boolean {
+    this.#queued.get(key)?.();
+    const wasShort = this.#queued.delete(key);
+    if (queue !== "joined") return !(queue === "left" && wasShort);
+    const cancel = this.#clock.after(longWaitMs, () => {
+      this.#queued.delete(key);
+      this.#print(line);
+    });
+    this.#queued.set(key, cancel);
+    return false;
+  }
+
+  #print(line: string): void {
+    this.#held.push(line);
+    this.#cancelHold ??= this.#clock.after(holdMs, () => this.#release());
   }
 
   #release(): void {

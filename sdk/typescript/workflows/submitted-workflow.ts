@@ -9,13 +9,19 @@ import { maxLevels } from "#workflows/uses.ts";
 
 /** The top-level run has the submitted definitions of all workflows that it calls. */
 export async function submittedWorkflow(client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> {
+  const root = await topLevelRun(client, run);
+  return root && submittedSpec(root, run.spec.workflowRef?.name ?? "");
+}
+
+/** Returns the run itself if no run has called it, and undefined if a calling run was deleted. */
+export async function topLevelRun(client: Client, run: WorkflowRun): Promise<WorkflowRun | undefined> {
   const { namespace } = run.metadata;
   let root: WorkflowRun | undefined = run;
   for (let level = 0; root !== undefined && level < maxLevels; level++) {
     const owner: OwnerReference | undefined = root.metadata.ownerReferences?.find(
       ({ kind }) => kind === workflowRuns.kind,
     );
-    if (owner === undefined) return submittedSpec(root, run.spec.workflowRef?.name ?? "");
+    if (owner === undefined) return root;
     root = await orNothing(client.of(workflowRuns).get({ name: owner.name, namespace }));
     if (root?.metadata.uid !== owner.uid) break;
   }

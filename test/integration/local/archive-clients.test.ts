@@ -66,6 +66,7 @@ test("krt finds and shows archived runs", async () => {
   expect(await krt("workflow", "list-archived", "--until", "soon")).toContain("until must be a date");
   expect(await krt("workflow", "list-archived", "--since", "7d")).toContain("168h");
   expect(await krt("workflow", "list-archived", "--phase", "Failed", "-o", "name")).toBe(`workflowrun/${uid}\n`);
+  expect(await krt("workflow", "get", "release@latest")).toMatch(/^✔ nightly {2}Succeeded.*\n {2}target = staging\n/s);
   expect(await krt("workflow", "stop", "nightly")).toContain("is only in the archive");
   expect(await krt("workflow", "get", uid)).toContain(`showing the archived run nightly with UID ${uid}`);
   expect(await krt("workflow", "watch", "nightly")).toMatch(/nightly +Succeeded/);

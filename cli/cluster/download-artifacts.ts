@@ -1,0 +1,131 @@
+/** `krt artifact download` */
+import { artifactState, describeLoss } from "#api/artifact-expiry.ts";
+import { readArtifactLifetime } from "#kube/artifact-owner.ts";
+import type { ArtifactEntry } from "#sdk/artifacts/artifact-refs.ts";
+import { createArtifacts } from "#sdk/artifacts/artifacts.ts";
+import { foldedName, isLocalName } from "#sdk/artifacts/local-names.ts";
+import { size } from "#sdk/text.ts";
+import { CliError } from "../errors.ts";
+import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import type { ClusterContext } from "./context.ts";
+import { artifactsOf, findHolder, longName, pickArtifact } from "./find-artifacts.ts";
+import { forEachItem } from "./for-each-name.ts";
+
+export interface DownloadFlags {
+  readonly to?: string;
+  readonly overwrite?: true;
+}
+
+export async function downloadArtifact(
+  name: string,
+  artifact: string,
+  flags: DownloadFlags,
+  cluster: ClusterContext,
+): Promise<ExitCode> {
+  const { entries, requireAvailable } = await readArtifacts(name, cluster);
+  const entry = pickArtifact(entries, artifact, name);
+  requireAvailable(entry, artifact);
+  const path = flags.to ?? `${entry.name}${extensionOf(entry)}`;
+  if (flags.to === undefined && !isLocalName(path)) {
+    throw new CliError(`${path} is not a valid file name on this machine`, {
+      advice: "Choose another file with --to.",
+    });
+  }
+  return save(entry, path, flags, cluster);
+}
+
+/** Writes each artifact to a directory, under the name that `krt artifact list` shows. Reports a failure and continues. */
+export async function downloadAll(name: string, flags: DownloadFlags, cluster: ClusterContext): Promise<ExitCode> {
+  const { env } = cluster;
+  const { runName, entries, requireAvailable } = await readArtifacts(name, cluster);
+  if (entries.length === 0) throw new CliError(`${name} has no artifacts`, { exitCode: exitCodes.refused });
+  const directory = (flags.to || runName).replace(/\/+$/, "");
+  const taken = new Set<string>();
+  return forEachItem(entries, cluster, async (entry) => {
+    const artifact = longName(entry);
+    requireAvailable(entry, artifact);
+    const file = `${artifact}${extensionOf(entry)}`;
+    const problem = pathProblem(file, taken);
+    if (problem !== undefined) {
+      throw new CliError(`cannot download artifact "${artifact}", because ${problem}`, {
+        advice: "Download it separately, and choose a file with --to.",
+        exitCode: exitCodes.failed,
+      });
+    }
+    taken.add(foldedName(file));
+    const path = `${directory}/${file}`;
+    await env.copies.makeDirectory(path.slice(0, path.lastIndexOf("/") + 1)).catch((error: unknown) => {
+      throw downloadError(error, path);
+    });
+    return save(entry, path, flags, cluster);
+  });
+}
+
+/** With `--overwrite`, one artifact could otherwise replace another, for example on a file system that ignores case. */
+function pathProblem(file: string, taken: ReadonlySet<string>): string | undefined {
+  if (!file.split("/").every((part) => isLocalName(part))) return `${file} is not a valid path on this machine`;
+  return taken.has(foldedName(file)) ? `another artifact has the path ${file}` : undefined;
+}
+
+async function readArtifacts(name: string, cluster: ClusterContext) {
+  const holder = await findHolder(name, cluster);
+  const entries = await artifactsOf(holder, cluster);
+  const lifetime = await readArtifactLifetime(cluster.client, holder.object);
+  function requireAvailable({ ref }: ArtifactEntry, artifact: string): void {
+    const state = artifactState(ref, lifetime, cluster.clock.now());
+    if (state === "Available") return;
+    throw new CliError(`artifact "${artifact}" of ${name} ${describeLoss(state)}`, {
+      exitCode: exitCodes.failed,
+      advice: "Run its job again to produce a new one.",
+    });
+  }
+  return { runName: holder.object.metadata.name, entries, requireAvailable };
+}
+
+const extensionOf = ({ name, ref }: ArtifactEntry): string =>
+  ref.type === "Directory" && !/\.t(ar\.)?gz$/.test(name) ? ".tar.gz" : "";
+
+async function save(
+  entry: ArtifactEntry,
+  path: string,
+  { overwrite }: DownloadFlags,
+  { env, client }: ClusterContext,
+): Promise<ExitCode> {
+  const artifacts = createArtifacts({ client, files: env.downloads, clock: env.clock, random: env.random });
+  try {
+    await artifacts.download(entry, path, {
+      overwrite: overwrite === true,
+      signal: env.interrupted,
+      ...(env.err.isTerminal && {
+        onProgress: (bytes, of) => env.err.write(Buffer.from(`\r${size(bytes)} of ${size(of)}   `)),
+      }),
+    });
+  } catch (error) {
+    if (env.interrupted.aborted) return exitCodes.interrupted;
+    throw downloadError(error, path);
+  } finally {
+    if (env.err.isTerminal) env.err.write(Buffer.from("\r\u001b[K"));
+  }
+  env.out.write(`${path}\n`);
+  return exitCodes.succeeded;
+}
+
+/** Converts download errors and file system errors into CliErrors. */
+function downloadError(error: unknown, path: string): unknown {
+  if (!(error instanceof Error)) return error;
+  if (error.name === "ArtifactNotReadableError")
+    return new CliError(error.message, { exitCode: exitCodes.failed, cause: error });
+  if (error.name === "ArtifactDamagedError") {
+    return new CliError(error.message, {
+      exitCode: exitCodes.failed,
+      cause: error,
+      advice: "No file was written. Try again.",
+    });
+  }
+  const { code } = error as { code?: unknown };
+  if (typeof code !== "string") return error;
+  return new CliError(`cannot write ${path}: ${error.message}`, {
+    cause: error,
+    advice: "Choose another file with --to.",
+  });
+}

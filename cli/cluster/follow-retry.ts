@@ -1,0 +1,20 @@
+/** `--follow` of `krt workflow retry` and `krt workflow skip` */
+import { workflowRuns } from "#api/resources.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import { readFamily } from "#sdk/workflows/family.ts";
+import { stepRuns } from "#sdk/workflows/step-runs.ts";
+import type { ClusterContext } from "./context.ts";
+import type { EarlierWork } from "./follow-workflow.ts";
+
+/** Reads a run before an action reopens it. A missing run is left for the action to report. */
+export async function readEarlierWork(name: string, cluster: ClusterContext): Promise<EarlierWork | undefined> {
+  const { client, namespace } = cluster;
+  const run = await orNothing(client.of(workflowRuns).get({ name, namespace }));
+  if (run === undefined) return undefined;
+  const family = await readFamily(run, cluster);
+  return {
+    run,
+    used: new Map(family.workflowRuns.map((called) => [called.metadata.name, called])),
+    runNames: new Set(stepRuns(run, family).steps.map(({ runName }) => runName)),
+  };
+}

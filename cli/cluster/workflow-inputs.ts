@@ -1,0 +1,28 @@
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import { cut, printable, size } from "#sdk/text.ts";
+import { readRunSnapshot } from "#sdk/workflows/run-snapshot.ts";
+import type { WholeRun } from "#sdk/workflows/watch-run.ts";
+import { isObject } from "#util/json.ts";
+import { effectiveInputs, givenInputs } from "#workflows/run-inputs.ts";
+import type { ClusterContext } from "./context.ts";
+
+/** An input can have 32,768 characters. */
+const maxValueLength = 200;
+
+/** Lists the inputs of a run's current attempt. The defaults come only from the snapshot, because the Workflow may have changed. */
+export async function readInputLines({ run }: WholeRun, { client }: ClusterContext): Promise<string[]> {
+  const workflow = (await readRunSnapshot(client, run))?.workflow?.spec;
+  const given = givenInputs(run);
+  // The inputs that override the contexts of a GitHub workflow are only of interest if someone has set them.
+  const overrides = workflow?.github?.overrides ?? {};
+  const lines = Object.entries(workflow ? effectiveInputs(workflow, run) : given)
+    .filter(([name]) => Object.hasOwn(given, name) || !Object.hasOwn(overrides, name))
+    .map(([name, value]) => `  ${name} = ${valueText(value)}${Object.hasOwn(given, name) ? "" : " (default)"}`);
+  return lines.length === 0 ? [] : ["Inputs:", ...lines.map(printable)];
+}
+
+function valueText(value: unknown): string {
+  const { name, sizeBytes }: Partial<ArtifactRef> = isObject(value) ? value : {};
+  if (typeof sizeBytes === "number") return `artifact ${name} (${size(sizeBytes)})`;
+  return cut(typeof value === "string" && value !== "" ? value : JSON.stringify(value), maxValueLength);
+}
