@@ -24,7 +24,7 @@ const job = (run: string) => ({ "runs-on": "tools", steps: [{ name: "work", run 
 const deploy = (name: string, spec: WorkflowSpec) => cluster.create(workflows, { metadata: { name, namespace }, spec });
 
 test("WORKFLOW@latest names the latest run, and retry --follow shows only the new attempt", async () => {
-  const check = { ...job('echo "checking ${{ inputs.ok }}"; ${{ inputs.ok }}'), needs: ["build"] };
+  const check = { ...job('echo "checking ${{ inputs.ok }}"; test "${{ inputs.ok }}" = true'), needs: ["build"] };
   await deploy("ci", { inputs: { ok: { type: "boolean" } }, jobs: { build: job("echo building"), check } });
   expect(await krt("workflow get ci@latest")).toMatchObject({ code: 5, err: expect.stringContaining('"ci"') });
   await krt("workflow run ci --name z-first --follow");
