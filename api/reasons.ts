@@ -288,7 +288,7 @@ const workflow = {
   ],
   WaitsForGroup: [
     "Another run or job in the same concurrency group is in progress.",
-    "Wait, or stop the run that is mentioned in the status message.",
+    "Wait, or stop the run that is mentioned in the status message. A group has one slot unless you set concurrency.limit, which applies only to new runs.",
   ],
   Superseded: [
     "A newer run or job in the same concurrency group replaced this one.",

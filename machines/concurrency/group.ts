@@ -40,16 +40,42 @@ export interface GroupFacts extends PreviousWork {
  * members applies. No member overtakes another, so a member with a low limit cannot starve.
  */
 export function admittedOf<Member extends Omit<GroupMember, "name">>(members: readonly Member[]): Member[] {
-  const admitted = members.filter(({ phase }) => phase !== "Pending");
-  const waiting = members.filter(({ phase }) => phase === "Pending");
+  const admitted = holdersOf(members);
   let limit = lowestLimit(admitted);
-  for (const next of [...waiting.filter((one) => one.isReserved), ...waiting.filter((one) => !one.isReserved)]) {
+  for (const next of waitersOf(members)) {
     limit = Math.min(limit, next.limit ?? 1);
     if (admitted.length >= limit) break;
     admitted.push(next);
   }
   return admitted;
 }
+
+const holdersOf = <Member extends Omit<GroupMember, "name">>(members: readonly Member[]): Member[] =>
+  members.filter(({ phase }) => phase !== "Pending");
+
+/** Returns the waiting members in the order in which they start. */
+function waitersOf<Member extends Omit<GroupMember, "name">>(members: readonly Member[]): Member[] {
+  const waiting = members.filter(({ phase }) => phase === "Pending");
+  return [...waiting.filter((one) => one.isReserved), ...waiting.filter((one) => !one.isReserved)];
+}
+
+/**
+ * Returns, for each member that a lower limit holds back, the member ahead that sets this limit. Among equal limits, it selects the
+ * member that starts last, so the result rarely changes while the line moves. `members` is sorted by age.
+ */
+export function limitersOf<Member extends Omit<GroupMember, "name">>(members: readonly Member[]): Map<Member, Member> {
+  const limiters = new Map<Member, Member>();
+  let limiter: Member | undefined;
+  for (const member of [...holdersOf(members), ...waitersOf(members)]) {
+    if (limiter !== undefined && (limiter.limit ?? 1) < (member.limit ?? 1)) limiters.set(member, limiter);
+    else limiter = member;
+  }
+  return limiters;
+}
+
+/** Returns the member ahead whose lower limit applies to this member. */
+export const limiterIn = ({ older, own, newer }: GroupFacts): GroupMember | undefined =>
+  own && limitersOf([...older, own, ...newer]).get(own);
 
 export const lowestLimit = (members: readonly Pick<GroupMember, "limit">[]): number =>
   members.reduce((lowest, { limit = 1 }) => Math.min(lowest, limit), Number.POSITIVE_INFINITY);

@@ -4,7 +4,15 @@ import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
-import { type GroupFacts, leftoverIn, memberAhead, successorIn, waitingAhead } from "./group.ts";
+import {
+  type GroupFacts,
+  type GroupMember,
+  leftoverIn,
+  limiterIn,
+  memberAhead,
+  successorIn,
+  waitingAhead,
+} from "./group.ts";
 
 /** The workflow-run controller sends every event. */
 export type ConcurrencyEvent =
@@ -32,11 +40,19 @@ export const isReplaced = (group: GroupFacts): boolean => successorIn(group) !==
 
 const where = ({ group }: Pick<Fields, "group">) => `concurrency group "${group}"`;
 
+/** Names the limit that applies to a waiting member, and how to change it. */
+export function slotMessage(member: Pick<Fields, "group">, limit: number, limiter: GroupMember | undefined): string {
+  const wait = `waiting for a free slot in ${where(member)}`;
+  if (limiter === undefined)
+    return `${wait} (limit: ${limit}); to change the limit, edit concurrency.limit and replace the unfinished runs, which keep their limits`;
+  return `${wait} (limit: ${limiter.limit ?? 1}, set by ${limiter.name}); to use a limit of ${limit}, stop the members with a lower limit, or wait for them to end`;
+}
+
 function wait(fields: Fields, group: GroupFacts): Fields {
   const first = memberAhead(group);
-  // Naming another member would rewrite the status of every member in a long line whenever the line moves.
+  // Naming the first member would rewrite the status of every member in a long line whenever the line moves.
   if (first !== undefined && group.own?.limit !== undefined)
-    return setMessage(fields, { message: `waiting for a free slot in ${where(fields)} (limit: ${group.own.limit})` });
+    return setMessage(fields, { message: slotMessage(fields, group.own.limit, limiterIn(group)) });
   const message =
     first === undefined
       ? `waiting for ${leftoverIn(group)} of the previous member of ${where(fields)} to end`

@@ -292,6 +292,19 @@ test("with a limit, 200 instances wait, and start in the order of the matrix", a
   expect(members).toHaveLength(196);
 });
 
+test("a waiting member names the limit that applies, until the members with that limit have ended", async () => {
+  const { plane, all } = await world({ jobs: { a: waits("1m") } });
+  for (const [index, limit] of [1, 1, 2, 2, 2].entries()) {
+    const jobs = { a: waits("1m", { concurrency: { group: "g", limit } }) };
+    await plane.create(workflowRuns, { metadata: { name: `run-${index}`, namespace }, spec: { jobs } });
+    await plane.elapse(1000);
+  }
+  const lastMessage = async () => (await all())[4]?.status?.waiting?.message;
+  expect(await lastMessage()).toContain("(limit: 1, set by job a of WorkflowRun run-1); to use a limit of 2, stop");
+  await plane.until(async () => (await all())[3]?.status?.concurrency?.[0]?.phase === "InProgress");
+  expect(await lastMessage()).toContain("(limit: 2); to change the limit, edit concurrency.limit");
+});
+
 const shared = { limit: 3 };
 test.each([
   ["the lowest limit applies", [{ limit: "${{ 2 }}" }, shared, shared], [0, 0, 1]],

@@ -6,13 +6,14 @@ import { labels } from "#api/labels.ts";
 import { groupsOf, type Informers } from "#controllers/informers.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
-import { admittedOf } from "#machines/concurrency/group.ts";
+import { admittedOf, limitersOf } from "#machines/concurrency/group.ts";
 import {
   type ConcurrencyEvent,
   concurrencyMachine,
   isDeadlocked,
   isReplaced,
   restoreConcurrency,
+  slotMessage,
 } from "#machines/concurrency/machine.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { jsonEqual } from "#util/json.ts";
@@ -22,7 +23,7 @@ import { findDeadlocks, type Waiter } from "./deadlocks.ts";
 import { legacyGroupName } from "./group-name.ts";
 import { watchLeftovers } from "./leftovers.ts";
 import { byAge, groupKeyOf, groupsAround, idOf, type Member, memberAbove, memberAround, membersOf } from "./members.ts";
-import { groupFacts, groupObservers, type ObservedGroup } from "./observe-group.ts";
+import { groupFacts, groupObservers, memberFacts, type ObservedGroup } from "./observe-group.ts";
 
 /** The events that are due for a run's stored group memberships, by job. The key `undefined` is the run itself. */
 export type GroupEvents = ReadonlyMap<string | undefined, ConcurrencyEvent | undefined>;
@@ -184,22 +185,28 @@ interface Line {
   readonly members: readonly Member[];
   /** The IDs of the members that hold the group, or are next to hold it. */
   readonly admitted: ReadonlySet<string>;
+  /** The members ahead whose lower limits apply, by the ID of the member that they hold back. */
+  readonly limiters: ReadonlyMap<string, Member>;
   readonly hasCancelInProgress: boolean;
 }
 
 const lineOf = (members: readonly Member[]): Line => ({
   members,
   admitted: new Set(admittedOf(members).map(idOf)),
+  limiters: new Map([...limitersOf(members)].map(([member, limiter]) => [idOf(member), limiter])),
   hasCancelInProgress: members.some(({ cancelInProgress }) => cancelInProgress),
 });
 
 /**
- * Whether a member with a limit is in progress, or already reports that it waits and is not next. No event can be due for such a
+ * Whether a member with a limit is in progress, or is not next and reports the limit that applies. No event can be due for such a
  * member, and its line can be too long to observe every member whenever the line moves.
  */
-function isUnaffected(member: Member, { admitted, hasCancelInProgress }: Line): boolean {
+function isUnaffected(member: Member, { admitted, limiters, hasCancelInProgress }: Line): boolean {
   if (member.limit === undefined || hasCancelInProgress) return false;
-  return member.phase !== "Pending" || (member.message !== undefined && !admitted.has(idOf(member)));
+  if (member.phase !== "Pending") return true;
+  if (admitted.has(idOf(member))) return false;
+  const limiter = limiters.get(idOf(member));
+  return member.message === slotMessage(member, member.limit, limiter && memberFacts(limiter));
 }
 
 function memoize<Value>(compute: (key: string) => Value): (key: string) => Value {

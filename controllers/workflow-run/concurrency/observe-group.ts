@@ -19,7 +19,7 @@ export interface ObservedGroup {
 
 const nameOf = ({ run, job }: Member) => `${job === undefined ? "" : `job ${job} of `}WorkflowRun ${run.metadata.name}`;
 
-function memberFacts(member: Member): GroupMember {
+export function memberFacts(member: Member): GroupMember {
   const { phase, isReserved, cancelInProgress, queue, limit } = member;
   return {
     name: nameOf(member),

@@ -3,11 +3,25 @@ import type { ConcurrencyEvent } from "#machines/concurrency/machine.ts";
 import { claims, isSameMessage, type Move, type Oracle, type Status } from "./oracle.ts";
 
 /** A member that has started comes first, then a member that was allowed to start, and then the oldest member. */
-function aheadOf({ older, own, newer, legacyMember }: GroupFacts): string | undefined {
+function lineUpToOwn({ older, own, newer }: GroupFacts): GroupMember[] {
   const rank = ({ phase, isReserved }: GroupMember) => (phase !== "Pending" ? 0 : isReserved ? 1 : 2);
   const line = [older, own ?? [], newer].flat().sort((a, b) => rank(a) - rank(b));
-  const together = line.slice(0, line.findIndex(({ name }) => name === own?.name) + 1);
-  return own && together.every(({ limit = 1 }) => together.length <= limit) ? legacyMember : line[0]?.name;
+  return own ? line.slice(0, line.findIndex(({ name }) => name === own.name) + 1) : line;
+}
+
+function aheadOf(group: GroupFacts): string | undefined {
+  const together = lineUpToOwn(group);
+  const fits = group.own && together.every(({ limit = 1 }) => together.length <= limit);
+  return fits ? group.legacyMember : together[0]?.name;
+}
+
+function limitAdvice(group: GroupFacts, ownLimit: number): string {
+  const together = lineUpToOwn(group);
+  const lowest = Math.min(...together.map(({ limit = 1 }) => limit));
+  const setter = together.findLast(({ limit = 1 }) => limit === lowest);
+  return lowest === ownLimit
+    ? `(limit: ${lowest}); to change the limit, edit concurrency.limit and replace the unfinished runs, which keep their limits`
+    : `(limit: ${lowest}, set by ${setter?.name}); to use a limit of ${ownLimit}, stop the members with a lower limit, or wait for them to end`;
 }
 
 const leftoversOf = ({
@@ -61,7 +75,7 @@ function outcome(before: Status, sent: Move["event"]): [phase: string, message?:
       `deadlock: ${waits.join(", which is held while ")}; nest these groups in the same order in all workflows`,
     ];
   }
-  if (first && limit) return ["Pending", `waiting for a free slot in ${group} (limit: ${limit})`];
+  if (first && limit) return ["Pending", `waiting for a free slot in ${group} ${limitAdvice(event, limit)}`];
   if (first) return ["Pending", `${first} is in progress in ${group}`];
   return leftover ? ["Pending", `waiting for ${leftover} of the previous member of ${group} to end`] : ["InProgress"];
 }
