@@ -828,7 +828,7 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                 "on":
-                  description: Triggers of the Workflow. kruntimes reads `schedule`, `webhook`, and the inputs of `workflow_dispatch` and `workflow_call`.
+                  description: Triggers of the Workflow. `schedule` is a list of entries with the keys `cron` (required), `timeZone` (or `timezone`), `inputs`, `concurrencyPolicy` (`Allow`, `Forbid` or `Replace`), `startingDeadlineSeconds`, `suspend`, `successfulJobsHistoryLimit` and `failedJobsHistoryLimit`. `webhook` starts a run for an HTTP request, and has the keys `if` (a condition), `inputs` (expressions over `body` and `headers`), `key` (identifies duplicates) and `duplicateWindow`. `workflow_dispatch` can declare `inputs`, and `workflow_call` can declare `inputs` and `outputs`.
                   x-kubernetes-preserve-unknown-fields: true
                 "true":
                   description: Alias for `on`. YAML 1.1 parsers, including kubectl, read an unquoted `on` key as `true`.
@@ -1060,7 +1060,7 @@ spec:
                   type: string
                   format: date-time
                 lastFailureTime:
-                  description: Most recent time at which a top-level run failed, timed out or was replaced by its schedule.
+                  description: Most recent time at which a top-level run failed or timed out, or a scheduled run was replaced.
                   type: string
                   format: date-time
                 lastScheduleTime:
@@ -1113,6 +1113,14 @@ spec:
                         maxLength: 16
                       lastScheduleTime:
                         description: Most recent scheduled time for which the entry started a run.
+                        type: string
+                        format: date-time
+                      lastSuccessTime:
+                        description: Most recent time at which a run of the entry succeeded.
+                        type: string
+                        format: date-time
+                      lastFailureTime:
+                        description: Most recent time at which a run of the entry ended without success, unless a user stopped the run.
                         type: string
                         format: date-time
                       since:

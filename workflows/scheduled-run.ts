@@ -1,9 +1,12 @@
 /** The runs of an `on.schedule` entry, which the controller and backfills create. Times are in milliseconds since the epoch. */
 import { inputArtifacts } from "#api/input-artifacts.ts";
 import type { ObservedSchedule, Workflow } from "#api/kinds/workflow.ts";
-import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
-import { scheduledRunName } from "#api/names.ts";
+import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
+import { labelValue, scheduledRunName } from "#api/names.ts";
+import { replacedAt } from "#api/replaced-run.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
 import { parseTime } from "#util/time.ts";
 import { compileTemplate } from "./expressions/compile.ts";
 import { scheduleValues } from "./expressions/contexts.ts";
@@ -12,7 +15,7 @@ import { scheduleScope } from "./expressions/scopes.ts";
 import { type FieldError, formatErrors, under } from "./field-error.ts";
 import { type InputPlan, inputValues } from "./inputs.ts";
 import { plainTriggers, type Schedule } from "./plain/triggers.ts";
-import { localTime, nextTime, timeErrors } from "./schedule.ts";
+import { dueTime, localTime, nextTime, timeErrors } from "./schedule.ts";
 
 export type EntryStatus = ObservedSchedule & { readonly id: string };
 
@@ -31,6 +34,49 @@ export function recordedEntries(workflow: Workflow): Entry[] | undefined {
     if (status?.id === undefined || timeErrors(spec, "").length > 0) return [];
     return { workflow, index, spec, status: { ...status, id: status.id } };
   });
+}
+
+/** Whether the entry has started the run. */
+export function belongsTo({ id, initialIndex }: EntryStatus, { metadata }: WorkflowRun): boolean {
+  const { [labels.scheduleId]: runId, [labels.schedule]: index } = metadata.labels ?? {};
+  return runId === undefined ? Number(index) === initialIndex : runId === id;
+}
+
+/** Whether a backfill of the entry has started the run. */
+export const isBackfillOf = ({ id }: EntryStatus, { metadata }: WorkflowRun): boolean =>
+  metadata.labels?.[labels.backfill] === id;
+
+/** Selects the unfinished runs of a Workflow's entries and backfills. It omits called runs and webhook runs, which can be many. */
+export const unfinishedRunsSelector = (workflow: string): { labelSelector: string; fieldSelector: string } => ({
+  labelSelector: `${labels.workflow}=${labelValue(workflow)},!${labels.workflowRunUID},!${labels.trigger}`,
+  fieldSelector: "status.completionTime=",
+});
+
+/** Returns the unfinished runs that a new run has to wait for, if the entry has `Forbid`. */
+export const exclusiveRuns = ({ status }: Entry, runs: readonly WorkflowRun[]): WorkflowRun[] =>
+  runs.filter((run) => !hasEnded(run.status?.phase) && (belongsTo(status, run) || isBackfillOf(status, run)));
+
+/** Whether a backfill's run has kept the entry from starting a run at `time`. */
+export function hasDelayed({ spec, status }: Entry, time: number, run: WorkflowRun): boolean {
+  if (spec.concurrencyPolicy !== "Forbid" || !isBackfillOf(status, run)) return false;
+  const deadline = time + (spec.startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1000;
+  const start = parseTime(run.metadata.creationTimestamp) ?? 0;
+  const end = parseTime(run.status?.completionTime) ?? Number.POSITIVE_INFINITY;
+  return start <= deadline && end >= time;
+}
+
+/** Returns the latest scheduled time that still needs a run. */
+export function pendingTime(entry: Entry, runs: readonly WorkflowRun[], now: number): number | undefined {
+  const { spec, status } = entry;
+  if (spec.suspend) return undefined;
+  const since = handledUntil(entry);
+  const latest = dueTime({ ...spec, startingDeadlineSeconds: Number.POSITIVE_INFINITY }, since, now);
+  if (latest === undefined) return undefined;
+  // A time that has stopped the previous run has met its deadline, and a backfill must not make a time miss it.
+  const wasStoppedInTime = (run: WorkflowRun) =>
+    belongsTo(status, run) && dueTime(spec, since, replacedAt(run) ?? since) !== undefined;
+  const isExempt = runs.some((run) => wasStoppedInTime(run) || hasDelayed(entry, latest, run));
+  return isExempt ? latest : dueTime(spec, since, now);
 }
 
 /** The controller starts runs only for the times after this time. */

@@ -32,7 +32,7 @@ export const WorkflowSpec = Type.Object(
     on: Type.Optional(
       AnyValue({
         description:
-          "Triggers of the Workflow. kruntimes reads `schedule`, `webhook`, and the inputs of `workflow_dispatch` and `workflow_call`.",
+          "Triggers of the Workflow. `schedule` is a list of entries with the keys `cron` (required), `timeZone` (or `timezone`), `inputs`, `concurrencyPolicy` (`Allow`, `Forbid` or `Replace`), `startingDeadlineSeconds`, `suspend`, `successfulJobsHistoryLimit` and `failedJobsHistoryLimit`. `webhook` starts a run for an HTTP request, and has the keys `if` (a condition), `inputs` (expressions over `body` and `headers`), `key` (identifies duplicates) and `duplicateWindow`. `workflow_dispatch` can declare `inputs`, and `workflow_call` can declare `inputs` and `outputs`.",
       }),
     ),
     true: Type.Optional(
@@ -121,6 +121,10 @@ const ObservedSchedule = Type.Object({
     }),
   ),
   lastScheduleTime: Type.Optional(Time("Most recent scheduled time for which the entry started a run.")),
+  lastSuccessTime: Type.Optional(Time("Most recent time at which a run of the entry succeeded.")),
+  lastFailureTime: Type.Optional(
+    Time("Most recent time at which a run of the entry ended without success, unless a user stopped the run."),
+  ),
   since: Time("Only scheduled times after this time start a run. It is set when the entry is added or edited."),
 });
 export type ObservedSchedule = Static<typeof ObservedSchedule>;
@@ -150,7 +154,7 @@ export const WorkflowStatus = Type.Object(
     lastRun: Type.Optional(LastRun),
     lastSuccessTime: Type.Optional(Time("Most recent time at which a top-level run succeeded.")),
     lastFailureTime: Type.Optional(
-      Time("Most recent time at which a top-level run failed, timed out or was replaced by its schedule."),
+      Time("Most recent time at which a top-level run failed or timed out, or a scheduled run was replaced."),
     ),
     lastScheduleTime: Type.Optional(Time("Most recent time in `on.schedule` for which a run was started.")),
     nextScheduleTime: Type.Optional(

@@ -2,7 +2,7 @@
 
 import type { LastRun, WorkflowStatus } from "#api/kinds/workflow.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { replacedAt } from "#api/replaced-run.ts";
+import { labels } from "#api/labels.ts";
 import { isTrial } from "#api/trials.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
@@ -18,9 +18,20 @@ export function resultsOf(run: WorkflowRun): Results | undefined {
   const { completionTime } = status;
   const lastRun = { name: metadata.name, result: resultOf(status), completionTime };
   if (lastRun.result === "Succeeded") return { lastRun, lastSuccessTime: completionTime };
-  // A Stop is intended. The exception is a replaced run, because a schedule that replaces every run never finishes its work.
-  const isIntended = lastRun.result === "Stopped" && replacedAt(run) === undefined;
+  // A schedule whose policy or concurrency group replaces every run never finishes its work.
+  const isScheduled = metadata.labels?.[labels.schedule] !== undefined;
+  const isIntended = lastRun.result === "Stopped" && (!isScheduled || wasStoppedByUser(status));
   return isIntended ? { lastRun } : { lastRun, lastFailureTime: completionTime };
+}
+
+function wasStoppedByUser({
+  shutdown,
+  observedSpecShutdown,
+  actionHistory = [],
+  attempt = 1,
+}: WorkflowRunStatus): boolean {
+  const requests = actionHistory.filter((entry) => entry.attempt === attempt && entry.gates === undefined);
+  return shutdown === observedSpecShutdown || requests.some(({ action }) => action === shutdown);
 }
 
 function resultOf({ phase, reason }: WorkflowRunStatus): LastRun["result"] {

@@ -3,7 +3,6 @@ import type { Workflow, WorkflowStatus } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
-import { labelValue } from "#api/names.ts";
 import { replacedAnnotation } from "#api/replaced-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { isIgnoredAfterRestore } from "#api/restored.ts";
@@ -20,7 +19,7 @@ import { isAlreadyExists } from "#kube/transport.ts";
 import { jsonEqual } from "#util/json.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { localTime, nextTime } from "#workflows/schedule.ts";
-import { type Entry, firstOpenTime } from "#workflows/scheduled-run.ts";
+import { type Entry, firstOpenTime, pendingTime, unfinishedRunsSelector } from "#workflows/scheduled-run.ts";
 import { cleanupWaitMs } from "./cleanup-wait.ts";
 import { affectsNextStart, buildRun, type Decision, decide } from "./decide.ts";
 import { observeSchedules } from "./observed.ts";
@@ -34,6 +33,9 @@ const recheckMs = 15_000;
 
 /** A new history limit can expire thousands of runs at once, and their removal must not delay the next start. */
 const maxRemovalsPerReconcile = 200;
+
+/** The runs that affect an entry have one of these labels. */
+const entryLabels = [labels.schedule, labels.backfill];
 
 /** Starts the runs of Workflows with `on.schedule`, and reports the next scheduled time. */
 export function createWorkflowSchedule(
@@ -51,7 +53,8 @@ export function createWorkflowSchedule(
   });
   informers.workflowRuns.onChange((old, next) => {
     const run = next ?? old;
-    if (run?.metadata.labels?.[labels.schedule] === undefined || old?.status?.phase === next?.status?.phase) return;
+    if (run === undefined || old?.status?.phase === next?.status?.phase) return;
+    if (!entryLabels.some((label) => run.metadata.labels?.[label] !== undefined)) return;
     controller.enqueue(`${run.metadata.namespace}/${run.spec.workflowRef?.name}`);
   });
 
@@ -68,7 +71,8 @@ export function createWorkflowSchedule(
     const results = await Promise.allSettled(entries.map((entry) => startOrStop(entry, now)));
     const decisions = results.map((result) => (result.status === "fulfilled" ? result.value : undefined));
     const errors: unknown[] = results.flatMap((result) => (result.status === "rejected" ? [result.reason] : []));
-    const fields = { ...scheduleStatus(workflow.spec, now), ...progressStatus(workflow, entries, decisions) };
+    const progress = progressStatus(workflow, entries, decisions, cachedRuns(workflow));
+    const fields = { ...scheduleStatus(workflow.spec, now), ...progress };
     await report(workflow, fields).catch((error: unknown) => errors.push(error));
     await removeRuns(expired.slice(0, maxRemovalsPerReconcile)).catch((error: unknown) => errors.push(error));
     const isWaiting = expired.length > maxRemovalsPerReconcile || decisions.some((decision) => decision?.isWaiting);
@@ -94,13 +98,14 @@ export function createWorkflowSchedule(
   }
 
   /** Reads the runs that decide about a start from the API server. It omits the history, which can have thousands of runs. */
-  async function liveRuns(entry: Entry): Promise<WorkflowRun[]> {
+  async function liveRuns(entry: Entry, now: number): Promise<WorkflowRun[]> {
     const { name, namespace = "" } = entry.workflow.metadata;
     const summaries = createSummaryClient(client.transport).of(workflowRuns);
-    const labelSelector = `${labels.workflow}=${labelValue(name)},${labels.schedule}`;
-    const known = cachedRuns(entry.workflow).filter((run) => affectsNextStart(entry, run));
+    const cached = cachedRuns(entry.workflow);
+    const start = pendingTime(entry, cached, now) ?? now;
+    const known = cached.filter((run) => affectsNextStart(entry, start, run));
     const [unfinished, current] = await Promise.all([
-      summaries.list({ namespace, labelSelector, fieldSelector: "status.completionTime=" }),
+      summaries.list({ namespace, ...unfinishedRunsSelector(name) }),
       Promise.all(known.map((run) => orNothing(summaries.get(run.metadata)))),
     ]);
     const all = [...current.filter((run) => run !== undefined), ...unfinished.items];
@@ -126,7 +131,7 @@ export function createWorkflowSchedule(
     let decision = plan(entry, cachedRuns(workflow), now);
     // The cache can miss a run that was just created or retried.
     if (startsOrStops(decision) && (spec.concurrencyPolicy ?? "Allow") !== "Allow") {
-      const live = plan(entry, await liveRuns(entry), now);
+      const live = plan(entry, await liveRuns(entry, now), now);
       // Only the cache has the history, whose removal may be waiting.
       decision = { ...live, isWaiting: live.isWaiting || decision.isWaiting };
     }

@@ -1,5 +1,6 @@
 /** Decides what one `on.schedule` entry requires now. This module is pure. Times are in milliseconds since the epoch. */
 
+import { findCondition } from "#api/conditions.ts";
 import { scheduleSubmitter } from "#api/identity.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -9,17 +10,20 @@ import { labelValue } from "#api/names.ts";
 import { replacedAt } from "#api/replaced-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { parseTime } from "#util/time.ts";
-import type { Schedule } from "#workflows/plain/triggers.ts";
 import { runTtl } from "#workflows/run-ttl.ts";
-import { dueTime } from "#workflows/schedule.ts";
 import {
+  belongsTo,
   type Entry,
-  type EntryStatus,
+  exclusiveRuns,
   handledUntil,
+  hasDelayed,
+  isBackfillOf,
+  pendingTime,
   recordedEntries,
   runName,
   runSpec,
 } from "#workflows/scheduled-run.ts";
+import { hasUnrecordedResult } from "./results.ts";
 
 /** The API server can commit a create request this long after it was sent. That would recreate a run that was deleted. */
 const minLifetimeMs = 60_000;
@@ -50,17 +54,17 @@ export interface Decision {
 
 /** @param runs all runs of the Workflow */
 export function decide(entry: Entry, runs: readonly WorkflowRun[], context: DecisionContext): Decision {
-  const { now, cleanupWaitMs, hasDefaultLimits } = context;
+  const { now, hasDefaultLimits } = context;
   const own = runs.filter((run) => belongsTo(entry.status, run));
-  const time = pendingTime(entry, own, now);
+  const time = pendingTime(entry, runs, now);
   const name = time === undefined ? undefined : runName(entry, time);
   const expired = [...expiredRuns(entry, own), ...(hasDefaultLimits ? runsBeyondDefaultLimits(entry, own) : [])];
-  const remove = expired.filter((run) => !isEvidence(entry, time, run) && now >= createdAt(run) + minLifetimeMs);
+  const remove = expired
+    .filter((run) => now >= createdAt(run) + minLifetimeMs)
+    .filter((run) => !isEvidence(entry, time, run) && !hasUnrecordedResult(entry, run));
   const decision = { stop: [], remove, isWaiting: remove.length < expired.length };
   if (time === undefined) return decision;
-  const blocking = own.some((run) => run.metadata.name === name)
-    ? []
-    : blockingRuns(entry.spec, own, now, cleanupWaitMs);
+  const blocking = own.some((run) => run.metadata.name === name) ? [] : blockingRuns(entry, runs, context);
   if (blocking.length === 0) return { ...decision, start: time };
   const replaces = entry.spec.concurrencyPolicy === "Replace";
   return { stop: blocking.filter((run) => replaces && replacedAt(run) === undefined), remove, isWaiting: true };
@@ -84,57 +88,50 @@ export function buildRun(entry: Entry, time: number): New<WorkflowRun> {
   };
 }
 
-/** Whether a TTL or a retention must keep a finished run for now, so that its time neither starts twice nor is lost. */
+/** Whether a TTL or a retention must keep a finished run for now, so that no time starts twice, and no time or result is lost. */
 export function isNeededBySchedule(workflow: Workflow | undefined, run: WorkflowRun, now: number): boolean {
   const { [labels.schedule]: index, [labels.backfill]: backfill } = run.metadata.labels ?? {};
   if (workflow === undefined || (index ?? backfill) === undefined) return false;
   const entries = recordedEntries(workflow);
   if (entries === undefined || now < createdAt(run) + minLifetimeMs) return true;
-  return entries.some(
-    (entry) => belongsTo(entry.status, run) && isEvidence(entry, pendingTime(entry, [run], now), run),
-  );
+  // The controller records no results while the Workflow is invalid.
+  const isValid = findCondition(workflow.status?.conditions, "Valid")?.status === "True";
+  if (isValid && entries.some((entry) => hasUnrecordedResult(entry, run))) return true;
+  return entries
+    .filter(({ status }) => belongsTo(status, run) || isBackfillOf(status, run))
+    .some((entry) => isEvidence(entry, pendingTime(entry, [run], now), run));
 }
 
-/** Whether a run can block, or prove the start of, the entry's next time. Other runs are only history, unless they are retried. */
-export function affectsNextStart(entry: Entry, run: WorkflowRun): boolean {
+/** Whether a run can block, or prove the start of, the entry's time `start`. Other runs are only history, unless they are retried. */
+export function affectsNextStart(entry: Entry, start: number, run: WorkflowRun): boolean {
+  if (isBackfillOf(entry.status, run)) return !hasEnded(run.status?.phase) || hasDelayed(entry, start, run);
   if (!belongsTo(entry.status, run)) return false;
   const time = Math.max(parseTime(run.spec.scheduledTime) ?? createdAt(run), replacedAt(run) ?? 0);
   return !hasEnded(run.status?.phase) || time > handledUntil(entry);
 }
 
-/** Until the status records a time, only the runs show that the time has started or has replaced another run. */
-const isEvidence = (entry: Entry, time: number | undefined, run: WorkflowRun): boolean =>
-  time !== undefined && (run.metadata.name === runName(entry, time) || wasReplaced(run));
-
-function belongsTo({ id, initialIndex }: EntryStatus, { metadata }: WorkflowRun): boolean {
-  const { [labels.scheduleId]: runId, [labels.schedule]: index } = metadata.labels ?? {};
-  return runId === undefined ? Number(index) === initialIndex : runId === id;
-}
-
-/** Returns the latest scheduled time that still needs a run. */
-function pendingTime(entry: Entry, own: readonly WorkflowRun[], now: number): number | undefined {
-  const { spec } = entry;
-  if (spec.suspend) return undefined;
-  const since = handledUntil(entry);
-  // A time that has stopped the previous run has met its deadline.
-  const hasReplaced = own.some((run) => dueTime(spec, since, replacedAt(run) ?? since) !== undefined);
-  return dueTime(hasReplaced ? { ...spec, startingDeadlineSeconds: Number.POSITIVE_INFINITY } : spec, since, now);
+/** Until the status records a time, only the runs show that the time has started, has replaced a run, or was delayed by a backfill. */
+function isEvidence(entry: Entry, time: number | undefined, run: WorkflowRun): boolean {
+  if (time === undefined) return false;
+  if (!belongsTo(entry.status, run)) return hasDelayed(entry, time, run);
+  return run.metadata.name === runName(entry, time) || wasReplaced(run);
 }
 
 function blockingRuns(
-  { concurrencyPolicy = "Allow" }: Schedule,
-  own: readonly WorkflowRun[],
-  now: number,
-  cleanupWaitMs: () => number,
+  entry: Entry,
+  runs: readonly WorkflowRun[],
+  { now, cleanupWaitMs }: DecisionContext,
 ): WorkflowRun[] {
-  const active = own.filter((run) => !hasEnded(run.status?.phase));
+  const { concurrencyPolicy = "Allow" } = entry.spec;
   switch (concurrencyPolicy) {
     case "Allow":
       return [];
     case "Forbid":
-      return active;
+      return exclusiveRuns(entry, runs);
     case "Replace":
-      return active.filter((run) => now < (replacedAt(run) ?? now) + cleanupWaitMs());
+      return runs
+        .filter((run) => belongsTo(entry.status, run) && !hasEnded(run.status?.phase))
+        .filter((run) => now < (replacedAt(run) ?? now) + cleanupWaitMs());
   }
 }
 

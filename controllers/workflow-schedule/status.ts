@@ -1,5 +1,7 @@
 /** Computes the schedule fields of a Workflow's status. */
 import type { Workflow, WorkflowSpec, WorkflowStatus } from "#api/kinds/workflow.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { jsonEqual } from "#util/json.ts";
 import { clip } from "#util/text.ts";
 import { timestamp } from "#util/time.ts";
 import { plainTriggers, type Schedule } from "#workflows/plain/triggers.ts";
@@ -7,22 +9,26 @@ import type { Entry } from "#workflows/scheduled-run.ts";
 import { upcomingTimes } from "#workflows/upcoming.ts";
 import type { Decision } from "./decide.ts";
 import { latestTime } from "./observed.ts";
+import { withEntryResults } from "./results.ts";
 
 /**
- * Returns the status fields that record the started runs.
+ * Returns the status fields that record the started runs and their results.
  *
  * @param decisions what was done for each entry; undefined if it failed
+ * @param runs all runs of the Workflow
  */
 export function progressStatus(
   workflow: Workflow,
   entries: readonly Entry[],
   decisions: readonly (Decision | undefined)[],
+  runs: readonly WorkflowRun[],
 ): Pick<WorkflowStatus, "schedules" | "lastScheduleTime"> {
-  if (decisions.every((decision) => decision?.start === undefined)) return {};
-  const schedules = entries.map(({ index, status }) => {
-    const time = decisions[index]?.start;
+  const schedules = entries.map((entry) => {
+    const status = withEntryResults(entry, runs);
+    const time = decisions[entry.index]?.start;
     return time === undefined ? status : { ...status, lastScheduleTime: timestamp(time) };
   });
+  if (schedules.every((status, index) => jsonEqual(status, entries[index]?.status))) return {};
   const lastScheduleTime = latestTime([workflow.status, ...schedules].map((each) => each?.lastScheduleTime));
   return { schedules, ...(lastScheduleTime !== undefined && { lastScheduleTime }) };
 }

@@ -36,6 +36,54 @@ tests:
       - alertname: KruntimesScheduleMissed
         eval_time: 13m
         exp_alerts: []
+  - name: a stalled schedule alerts after 10 minutes, unless it is reported as missed
+    interval: 1m
+    input_series:
+      - series: 'kruntimes_workflow_schedule_stall_seconds{workflow_namespace="team", workflow="allow"}'
+        values: 0+60x12 0
+      - series: 'kruntimes_workflow_schedule_delay_seconds{workflow_namespace="team", workflow="allow"}'
+        values: 0+0x13
+      - series: 'kruntimes_workflow_schedule_stall_seconds{workflow_namespace="team", workflow="forbid"}'
+        values: 0+60x12 0
+      - series: 'kruntimes_workflow_schedule_delay_seconds{workflow_namespace="team", workflow="forbid"}'
+        values: 0+60x12 0
+    alert_rule_test:
+      - alertname: KruntimesScheduleStalled
+        eval_time: 9m
+        exp_alerts: []
+      - alertname: KruntimesScheduleStalled
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, workflow_namespace: team, workflow: allow }
+            exp_annotations: { summary: "The scheduled runs of Workflow team/allow are not finishing." }
+      - alertname: KruntimesScheduleStalled
+        eval_time: 13m
+        exp_alerts: []
+  - name: one rejected delivery alerts for 15 minutes, and skipped deliveries do not
+    interval: 1m
+    input_series:
+      - series: 'kruntimes_receiver_deliveries_total{namespace="team", pod="a", result="Skipped"}'
+        values: 0+300x20
+      - series: 'kruntimes_receiver_deliveries_total{namespace="team", pod="a", result="TooManyRequests"}'
+        values: 0 0 1x18
+      - series: 'kruntimes_gateway_deliveries_total{namespace="kruntimes", pod="b", result="Invalid"}'
+        values: 0 0 1x18
+    alert_rule_test:
+      - alertname: KruntimesDeliveriesRejected
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: KruntimesDeliveriesRejected
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: team, result: TooManyRequests }
+            exp_annotations:
+              summary: "A receiver or the gateway in team rejected webhook deliveries: TooManyRequests."
+          - exp_labels: { severity: warning, namespace: kruntimes, result: Invalid }
+            exp_annotations:
+              summary: "A receiver or the gateway in kruntimes rejected webhook deliveries: Invalid."
+      - alertname: KruntimesDeliveriesRejected
+        eval_time: 18m
+        exp_alerts: []
   - name: objects of all kinds count together
     interval: 1m
     input_series:

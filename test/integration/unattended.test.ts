@@ -158,6 +158,47 @@ test.each([
   expect(plane.metric("workflow_failing")).toEqual([failing]);
 });
 
+describe("the results of a schedule entry", () => {
+  const twice = [{ cron: "1,3 0 * * *" }];
+
+  test("a failure outlasts a manual success, the run and a restart, until the entry succeeds", async () => {
+    const plane = await UnattendedPlane.open();
+    await plane.define({ on: { schedule: twice }, timeout: "1s", ttlSecondsAfterFinished: 0 });
+    await plane.wait(70);
+    await plane.client.of(workflows).patch(named("nightly"), { spec: { timeout: null } });
+    await plane.submit("manual");
+    await plane.wait(80);
+    plane.stopControllers();
+    await plane.startAll();
+    expect(await plane.runs()).toEqual([]);
+    expect((await statusOf(plane))?.lastRun?.result).toBe("Succeeded");
+    expect(plane.metric("workflow_failing")).toEqual([1]);
+    await plane.wait(60);
+    expect(plane.metric("workflow_failing")).toEqual([0]);
+  });
+
+  test.each(["Stop", "Terminate", "Suspend"])(
+    "%s ends the stall of a hung run, and is not a failure",
+    async (action) => {
+      const plane = await UnattendedPlane.open();
+      await plane.define({ on: { schedule: twice }, jobs: lasting("1h") });
+      await plane.wait(200);
+      expect(plane.metric("workflow_schedule_stall_seconds")?.map(Math.round)).toEqual([20]);
+      await act(plane, action, (await plane.names())[0]);
+      await plane.wait(15);
+      expect(plane.metric("workflow_schedule_stall_seconds")).toEqual([0]);
+      expect(plane.metric("workflow_failing")).toEqual([0]);
+    },
+  );
+
+  test("long runs that overlap do not stall a schedule that keeps succeeding", async () => {
+    const plane = await UnattendedPlane.open();
+    await plane.define({ on: { schedule: [{ cron: "* * * * *" }] }, jobs: lasting("150s") });
+    await plane.wait(320);
+    expect(plane.metric("workflow_schedule_stall_seconds")).toEqual([0]);
+  });
+});
+
 test("one Event reports the times that were missed during an outage", async () => {
   const plane = await UnattendedPlane.open();
   await plane.define({ on: { schedule: [{ cron: "* * * * *" }] } });

@@ -5,6 +5,7 @@ import { Components } from "./components.ts";
 import type { Defect } from "./defects.ts";
 import { Disturbances } from "./disturbances.ts";
 import { controlPlaneFaults, type FaultKind } from "./faults.ts";
+import { AlertRule } from "./guarantees/alerts.ts";
 import { cleanupMs, cleanupRules, hasPausedCleanup } from "./guarantees/cleanup.ts";
 import { concurrencyRules } from "./guarantees/concurrency.ts";
 import { decisionRules } from "./guarantees/decisions.ts";
@@ -110,6 +111,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   const count = (key: string) => void seen.set(key, (seen.get(key) ?? 0) + 1);
   const elapse = (ms: number) => runUntil(world, world.clock.monotonic() + ms);
   const schedules = new ScheduleRules(world, world.report, options.saving ? retentionSeconds : undefined);
+  const alerts = new AlertRule(world);
   const idleness = idlenessRule(world, () => components.stopControllers());
   const rules = [
     phaseRules(world, world.report),
@@ -127,6 +129,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     actionRules(world, world.report),
     shutdownRules(world.report),
     schedules,
+    alerts,
     idleness,
     resultRules(world),
     timeoutRules(world),
@@ -180,6 +183,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
           ? unsettledFunctions(world)
           : [
               ...schedules.unsettled(),
+              ...alerts.unsettled(),
               ...unreportedResults(world),
               ...(options.saving ? unexpiredWork(world) : []),
               ...(await unsettled(world, [...node.pods.values()])),

@@ -70,6 +70,24 @@ groups:
         labels: { severity: warning }
         annotations:
           { summary: "Workflow {{ $labels.workflow_namespace }}/{{ $labels.workflow }} missed a scheduled time." }
+      # With Forbid, a stalled run also delays the next run, which the previous alert reports.
+      - alert: KruntimesScheduleStalled
+        expr: >-
+          max by (workflow_namespace, workflow) (kruntimes_workflow_schedule_stall_seconds) > 600
+          unless max by (workflow_namespace, workflow) (kruntimes_workflow_schedule_delay_seconds) > 600
+        for: 0m
+        labels: { severity: warning }
+        annotations:
+          summary: "The scheduled runs of Workflow {{ $labels.workflow_namespace }}/{{ $labels.workflow }} are not finishing."
+      - alert: KruntimesDeliveriesRejected
+        expr: >-
+          sum by (namespace, result) (
+          increase(kruntimes_receiver_deliveries_total{result!~"Started|Duplicate|Skipped"}[15m])
+          or increase(kruntimes_gateway_deliveries_total{result!~"Started|Duplicate|Skipped"}[15m])) > 0
+        for: 0m
+        labels: { severity: warning }
+        annotations:
+          summary: "A receiver or the gateway in {{ $labels.namespace }} rejected webhook deliveries: {{ $labels.result }}."
       - alert: KruntimesRuntimeDegraded
         expr: >-
           sum(kruntimes_runtimes{state="degraded"}) > 0

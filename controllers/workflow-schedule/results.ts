@@ -1,0 +1,38 @@
+/** Computes whether one `on.schedule` entry produces successes. This module is pure. Times are in milliseconds since the epoch. */
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { resultsOf, withResults } from "#controllers/workflow-result/results.ts";
+import { jsonEqual } from "#util/json.ts";
+import { parseTime } from "#util/time.ts";
+import { nextTime } from "#workflows/schedule.ts";
+import { belongsTo, type Entry, type EntryStatus } from "#workflows/scheduled-run.ts";
+
+/** Returns the entry's status with the last success and the last failure of its own runs. */
+export function withEntryResults({ status, workflow }: Entry, runs: readonly WorkflowRun[]): EntryStatus {
+  let updated = status;
+  for (const run of runs.filter((each) => belongsTo(status, each))) {
+    const { lastRun: _, ...times } = resultsOf(run) ?? {};
+    // Earlier runs belong to a deleted Workflow that had the same name.
+    updated = withResults(updated, times, workflow.metadata.creationTimestamp);
+  }
+  return updated;
+}
+
+/** Whether deleting the run would lose a success or a failure of the entry. */
+export const hasUnrecordedResult = (entry: Entry, run: WorkflowRun): boolean =>
+  !jsonEqual(withEntryResults(entry, [run]), entry.status);
+
+/**
+ * Returns the time by which the entry should have succeeded again: the scheduled time after the start of an unfinished run.
+ * A run that started before the last success does not count, because long runs can overlap in a healthy schedule.
+ */
+export function expectedSuccessTime({ spec, status }: Entry, runs: readonly WorkflowRun[]): number | undefined {
+  const lastSuccess = parseTime(status.lastSuccessTime) ?? 0;
+  const starts = runs
+    .filter((run) => belongsTo(status, run) && !hasEnded(run.status?.phase) && !run.status?.suspended)
+    .map((run) => parseTime(run.status?.startTime ?? run.metadata.creationTimestamp) ?? 0)
+    .filter((start) => start >= lastSuccess);
+  if (starts.length === 0) return undefined;
+  const firstStart = starts.reduce((first, start) => Math.min(first, start));
+  return nextTime(spec, Math.max(firstStart, parseTime(status.since) ?? 0));
+}
