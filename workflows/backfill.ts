@@ -7,10 +7,13 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import type { Schedule } from "./plain/triggers.ts";
-import { dueTime, localTime, nextTime } from "./schedule.ts";
-import { type Entry, handledUntil, runName, runSpec } from "./scheduled-run.ts";
+import { localTime, nextTime } from "./schedule.ts";
+import { type Entry, pendingTime, runName, runSpec } from "./scheduled-run.ts";
 
 const day = 86_400_000;
+
+/** A backfill starts no run this close to a scheduled time, because the controller might not see that run in time. */
+const scheduleMarginMs = 10_000;
 
 /** Yields the past times from `from` to `to`, inclusive. Each bound is an RFC 3339 time, or a date in the entry's time zone. */
 export function* timesBetween(
@@ -43,15 +46,15 @@ export interface BackfillItem {
 
 /**
  * @param runs the Workflow's top-level runs in the cluster and in the archive
- * @param options `rerun` also repeats the times that have succeeded
+ * @param options `rerunBefore` also repeats the times that have succeeded before it
  */
 export function planBackfill(
   entry: Entry,
   times: readonly number[],
   runs: readonly WorkflowRun[],
-  { now, rerun = false }: { readonly now: number; readonly rerun?: boolean | undefined },
+  { now, rerunBefore = 0 }: { readonly now: number; readonly rerunBefore?: number | undefined },
 ): BackfillItem[] {
-  const due = entry.spec.suspend ? undefined : dueTime(entry.spec, handledUntil(entry), now);
+  const due = pendingTime(entry, runs, now);
   // The runs of release 0.2.0 have their time only in their name.
   const byTime = Map.groupBy(runs, ({ metadata, spec }) => parseTime(spec.scheduledTime) ?? metadata.name);
   const names = new Set(runs.map(({ metadata }) => metadata.name));
@@ -64,10 +67,28 @@ export function planBackfill(
     ];
     const active = earlier.find(({ status }) => !hasEnded(status?.phase));
     if (active) return { scheduledTime, state: "active", run: active };
-    const success = earlier.find(({ status }) => status?.phase === "Succeeded");
-    if (success && !rerun) return { scheduledTime, state: "succeeded", run: success };
+    // A failed run can have destroyed the work of an earlier success.
+    const [latest] = earlier.toSorted((a, b) => endOf(b) - endOf(a));
+    if (latest?.status?.phase === "Succeeded" && endOf(latest) >= rerunBefore)
+      return { scheduledTime, state: "succeeded", run: latest };
     return { scheduledTime, state: time === due ? "due" : "missing", run };
   });
+}
+
+const endOf = ({ status }: WorkflowRun): number => parseTime(status?.completionTime) ?? 0;
+
+/** Returns a time after the end of all finished runs. It comes from the cluster's clock, so later runs end after it. */
+export const timeAfterRuns = (runs: readonly WorkflowRun[]): number =>
+  Math.floor(runs.reduce((latest, run) => Math.max(latest, endOf(run)), 0)) + 1;
+
+/**
+ * Whether the schedule is about to start a run, which has priority over a backfill.
+ *
+ * @param previous the backfill's previous run
+ */
+export function isScheduleNext(entry: Entry, previous: WorkflowRun | undefined, now: number): boolean {
+  const isImminent = !entry.spec.suspend && (nextTime(entry.spec, now) ?? Infinity) <= now + scheduleMarginMs;
+  return isImminent || pendingTime(entry, previous === undefined ? [] : [previous], now) !== undefined;
 }
 
 const entryIdOf = ({ metadata }: New<WorkflowRun>): string | undefined =>
@@ -78,8 +99,8 @@ const isSameWork = (run: New<WorkflowRun>, other: WorkflowRun): boolean =>
   entryIdOf(run) === entryIdOf(other) || jsonEqual(run.spec.inputs ?? {}, other.spec.inputs ?? {});
 
 /**
- * Concurrent backfills choose the same name, so they share the run. The run lacks the labels of a scheduled run, so the entry's
- * policy and history limits ignore it.
+ * Concurrent backfills choose the same name, so they share the run. The run lacks the labels of a scheduled run, so `Replace`
+ * and the entry's history limits ignore it.
  */
 function backfillRun(entry: Entry, time: number, usedNames: ReadonlySet<string>): New<WorkflowRun> {
   const { name: workflow, namespace = "" } = entry.workflow.metadata;

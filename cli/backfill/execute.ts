@@ -1,17 +1,18 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
 import { retrying, retryTimeoutOf } from "#sdk/cluster/retrying.ts";
-import { waitFor } from "#sdk/cluster/wait.ts";
 import { printable } from "#sdk/text.ts";
-import { type BackfillItem, planBackfill } from "#workflows/backfill.ts";
+import { parseTime } from "#util/time.ts";
+import { type BackfillItem, planBackfill, timeAfterRuns } from "#workflows/backfill.ts";
 import type { Entry } from "#workflows/scheduled-run.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { jobsWithSource, neededRuntimes, requireRuntimes } from "../cluster/needed-runtimes.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { continuationCommand } from "./continuation.ts";
+import { followRun } from "./follow.ts";
+import { waitForTurn } from "./forbid.ts";
 import { type BackfillFlags, findRuns, readEntry, selectTimes } from "./prepare.ts";
 
 const descriptions: Record<BackfillItem["state"], (run: string) => string> = {
@@ -20,6 +21,13 @@ const descriptions: Record<BackfillItem["state"], (run: string) => string> = {
   succeeded: (run) => `skipped, because ${run} has succeeded`,
   due: () => "skipped, because the schedule is going to start this run",
 };
+
+/** The times that a backfill has to start or wait for. */
+interface Work {
+  readonly entry: Entry;
+  readonly items: readonly BackfillItem[];
+  readonly maxActive: number;
+}
 
 /** Starts the missing runs of a range of scheduled times, and reports their results. */
 export async function backfill(argument: string, flags: BackfillFlags, cluster: ClusterContext): Promise<ExitCode> {
@@ -30,7 +38,8 @@ export async function backfill(argument: string, flags: BackfillFlags, cluster: 
   const times = selectTimes(entry, flags, now);
   const { runs, searched } = await findRuns(name, Math.min(...times), cluster);
   env.err.write(`Searched ${searched}. krt cannot know about deleted runs, so their times run again.\n`);
-  const items = planBackfill(entry, times, runs, { now, rerun: flags.rerun });
+  const rerunBefore = flags.rerun ? new Date(timeAfterRuns(runs)).toISOString() : flags.rerunBefore;
+  const items = planBackfill(entry, times, runs, { now, rerunBefore: parseTime(rerunBefore) });
   // The runs of an interrupted backfill come first, so that they count toward the limit.
   const open = ["active", "missing"].flatMap((state) => items.filter((item) => item.state === state));
   const skipped = items.filter((item) => !open.includes(item));
@@ -42,44 +51,66 @@ export async function backfill(argument: string, flags: BackfillFlags, cluster: 
   }
   const needs = await neededRuntimes(jobsWithSource(entry.workflow.spec), async () => undefined);
   await requireRuntimes(needs, new Set(), cluster);
-  const failed = await runAll(open, flags.maxActive ?? (mayOverlap(entry) ? 3 : 1), cluster);
+  const work = { entry, items: open, maxActive: maxActiveOf(entry, flags, cluster) };
+  const { failed } = await runAll(work, cluster, (remaining) => {
+    const from = items.find((item) => remaining.has(item))?.scheduledTime ?? flags.from;
+    const to = items.at(-1)?.scheduledTime ?? from;
+    const command = continuationCommand(name, { ...flags, from, to, rerunBefore }, cluster);
+    env.err.write(`The backfill has stopped, but its active runs continue. To resume it, run:\n  ${command}\n`);
+  });
   env.out.write(`${open.length - failed} succeeded, ${failed} failed, ${skipped.length} skipped\n`);
   return failed === 0 ? exitCodes.succeeded : exitCodes.failed;
 }
 
-/** The members of a concurrency group would displace each other. */
+function maxActiveOf(entry: Entry, { maxActive }: BackfillFlags, { env }: ClusterContext): number {
+  if (maxActive === undefined) return mayOverlap(entry) ? 3 : 1;
+  if (maxActive === 1 || entry.spec.concurrencyPolicy !== "Forbid") return maxActive;
+  env.err.write(
+    `Warning: --max-active ${maxActive} does not apply, because the entry has concurrencyPolicy: Forbid. The runs start one at a time.\n`,
+  );
+  return 1;
+}
+
+/** In a concurrency group, the scheduled run would have to wait behind all active runs of the backfill. */
 function mayOverlap({ spec: { concurrencyPolicy = "Allow" }, workflow: { spec } }: Entry): boolean {
   const parts = [spec, spec.github?.workflow, ...Object.values(spec.jobs).flatMap((job) => [job, job.github])];
   return concurrencyPolicy === "Allow" && parts.every((part) => part?.concurrency === undefined);
 }
 
-/** Returns the number of runs that did not succeed. */
-async function runAll(items: readonly BackfillItem[], maxActive: number, cluster: ClusterContext): Promise<number> {
+/** @param onStop called with the times that have not succeeded, if the backfill stops early */
+async function runAll(
+  { entry, items, maxActive }: Work,
+  cluster: ClusterContext,
+  onStop: (remaining: ReadonlySet<BackfillItem>) => void,
+): Promise<{ readonly failed: number }> {
   const { env } = cluster;
   const stopped = new AbortController();
   const signal = AbortSignal.any([env.interrupted, stopped.signal]);
-  const context = retrying(cluster, retryTimeoutOf({}), signal);
+  const shared = { ...cluster, ...retrying(cluster, retryTimeoutOf({}), signal), signal };
   const queue = items.values();
-  let [finished, failed] = [0, 0];
+  const remaining = new Set(items);
+  let finished = 0;
 
   async function work(): Promise<void> {
-    for (const { scheduledTime, state, run } of queue) {
+    let previous: WorkflowRun | undefined;
+    for (const item of queue) {
       signal.throwIfAborted();
-      const { name } = run.metadata;
-      if (state === "missing")
-        await context.client.of(workflowRuns).create(run, { fieldValidation: "Strict" }).catch(ignoreExisting);
-      env.out.write(`${scheduledTime}  ${state === "missing" ? "started" : "waiting for"} ${name}\n`);
-      const ended = await orNothing(
-        waitFor(workflowRuns, name, ({ status }) => hasEnded(status?.phase), signal, context),
-      );
-      if (ended?.status?.phase !== "Succeeded") failed++;
-      env.out.write(`${scheduledTime}  [${++finished}/${items.length}] ${name} ${describeEnd(ended)}\n`);
+      const context = { ...shared, note: (text: string) => env.out.write(`${item.scheduledTime}  ${text}\n`) };
+      const { name } = item.run.metadata;
+      if (item.state === "missing") {
+        if (entry.spec.concurrencyPolicy === "Forbid") await waitForTurn(entry, name, previous, context);
+        await context.client.of(workflowRuns).create(item.run, { fieldValidation: "Strict" }).catch(ignoreExisting);
+      }
+      context.note(`${item.state === "missing" ? "started" : "waiting for"} ${name}`);
+      previous = await followRun(name, context);
+      if (previous?.status?.phase === "Succeeded") remaining.delete(item);
+      context.note(`[${++finished}/${items.length}] ${name} ${describeEnd(previous)}`);
     }
   }
 
   await Promise.all(Array.from({ length: maxActive }, () => work().catch((error: unknown) => stopped.abort(error))));
-  if (finished === items.length) return failed;
-  env.err.write("The backfill has stopped, but its active runs continue. To resume it, run the command again.\n");
+  if (finished === items.length) return { failed: remaining.size };
+  onStop(remaining);
   throw signal.reason;
 }
 

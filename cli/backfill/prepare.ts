@@ -16,15 +16,17 @@ import { waitFor, withTimeout } from "#sdk/cluster/wait.ts";
 import { timesBetween } from "#workflows/backfill.ts";
 import { type Entry, recordedEntries } from "#workflows/scheduled-run.ts";
 import type { ClusterContext } from "../cluster/context.ts";
+import type { ClusterFlags } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 
-export interface BackfillFlags {
+export interface BackfillFlags extends ClusterFlags {
   readonly from: string;
   readonly to?: string;
   readonly entry?: number;
   readonly maxActive?: number;
   readonly rerun?: true;
+  readonly rerunBefore?: string | undefined;
   readonly dryRun?: true;
 }
 
@@ -74,6 +76,12 @@ export function selectTimes({ spec }: Entry, { from, to }: BackfillFlags, now: n
   throw new CliError(`the schedule "${spec.cron}" has ${count} past times from ${from} to ${to ?? "now"}`, { advice });
 }
 
+/** Whether a run in the cluster does the work of the Workflow, or has done it. */
+export const countsFor = (workflow: string, run: WorkflowRun): boolean =>
+  run.spec.workflowRef?.name === workflow &&
+  !isTrial(run) &&
+  (hasEnded(run.status?.phase) || !isIgnoredAfterRestore(run));
+
 /** Lists the top-level runs of a Workflow. An archive that is down is an error, because its successes would run again. */
 export async function findRuns(
   workflow: string,
@@ -85,12 +93,7 @@ export async function findRuns(
     namespace,
     labelSelector: `!${labels.workflowRunUID}`,
   });
-  const live = items.filter(
-    (run) =>
-      run.spec.workflowRef?.name === workflow &&
-      !isTrial(run) &&
-      (hasEnded(run.status?.phase) || !isIgnoredAfterRestore(run)),
-  );
+  const live = items.filter((run) => countsFor(workflow, run));
   try {
     const fieldSelector = archiveSelector({ workflow, since: new Date(Math.max(0, firstTime - maxSkewMs)) });
     const archived = await listArchived(client, { namespace, fieldSelector, limit: Infinity });

@@ -1,8 +1,8 @@
-import { InvalidArgumentError } from "commander";
+import { InvalidArgumentError, Option } from "commander";
 import { parseTime } from "#util/time.ts";
 import type { BackfillFlags } from "../backfill/prepare.ts";
 import { inCluster } from "../cluster/context.ts";
-import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
+import { withClusterOptions } from "../cluster/options.ts";
 import { type AddCommand, wholeNumber, withExamples } from "./command.ts";
 
 /** `krt workflow backfill NAME --from TIME` */
@@ -11,7 +11,7 @@ export const addWorkflowBackfill: AddCommand = (parent, env, end) => {
     .command("backfill")
     .summary("run a scheduled Workflow for past times")
     .description(
-      "Starts a run for each past time of a Workflow's schedule, oldest first, and waits for the runs. Times that have a successful run in the cluster or the archive are skipped, so you can run the command again to continue. A date means the whole day in the schedule's time zone.",
+      "Starts a run for each past time of a Workflow's schedule, oldest first, and waits for the runs. A time is skipped if its latest run in the cluster or the archive has succeeded, so you can run the command again to continue. A date means the whole day in the schedule's time zone.",
     )
     .argument("<NAME>", "name of a Workflow")
     .requiredOption("--from <time>", "first date or time, e.g. 2026-01-01 or 2026-01-01T12:00:00Z", dateOrTime)
@@ -23,8 +23,13 @@ export const addWorkflowBackfill: AddCommand = (parent, env, end) => {
       wholeNumber(1, 64),
     )
     .option("--rerun", "also repeat the times that have succeeded")
+    .addOption(
+      new Option("--rerun-before <time>", "only repeat the successes from before this time, to continue a --rerun")
+        .argParser(exactTime)
+        .conflicts("rerun"),
+    )
     .option("--dry-run", "only list the times")
-    .action(async (name: string, flags: ClusterFlags & BackfillFlags) => {
+    .action(async (name: string, flags: BackfillFlags) => {
       const { backfill } = await import("../backfill/execute.ts");
       end(await inCluster(flags, env, (cluster) => backfill(name, flags, cluster)));
     });
@@ -32,6 +37,11 @@ export const addWorkflowBackfill: AddCommand = (parent, env, end) => {
     ["Process every night of January", "workflow backfill nightly --from 2026-01-01 --to 2026-01-31"],
   ]);
 };
+
+function exactTime(text: string): string {
+  if (parseTime(text) !== undefined) return dateOrTime(text);
+  throw new InvalidArgumentError("Use a time such as 2026-01-31T12:00:00Z.");
+}
 
 function dateOrTime(text: string): string {
   const date = text.slice(0, "YYYY-MM-DD".length);

@@ -30,8 +30,10 @@ async function backfill(plane: UnattendedPlane, flags: string, change: Partial<E
   for (; code === undefined; await plane.settle()) {
     const active = (await plane.runs()).filter(({ status }) => !hasEnded(status?.phase)).length;
     peak = Math.max(peak, active);
-    // The command loads its modules in real time, so the clock advances only while the command waits for a run.
-    if (active > 0 && /started|waiting for/.test(out.text) && !change.interrupted?.aborted) clock.runNext();
+    // The command loads its modules in real time, so the clock advances only while the command waits.
+    const waitsForRun = active > 0 && /started|waiting for/.test(out.text);
+    const waitsForTurn = out.text.lastIndexOf("Forbid") > out.text.lastIndexOf("started");
+    if ((waitsForRun || waitsForTurn) && !change.interrupted?.aborted) clock.runNext();
   }
   await ended;
   return { code, peak, summary: out.text.trim().split("\n").at(-1), out: out.text, err: err.text };
@@ -92,6 +94,83 @@ test("an interrupted backfill continues with its active runs", async () => {
   expect(await days(plane)).toEqual(["27", "28", "29", "30"]);
 });
 
+test("a time whose latest run has failed is not done", async () => {
+  const plane = await scheduled({ suspend: true });
+  await backfill(plane, "--from 2030-03-29");
+  await plane.client.of(workflows).patch(named("nightly"), { spec: { timeout: "1s" } });
+  expect((await backfill(plane, "--from 2030-03-30 --rerun")).code).toBe(1);
+  await plane.client.of(workflows).patch(named("nightly"), { spec: { timeout: null } });
+  expect((await backfill(plane, "--from 2030-03-29")).summary).toBe("1 succeeded, 0 failed, 1 skipped");
+  expect((await backfill(plane, "--from 2030-03-29")).summary).toBe("0 succeeded, 0 failed, 2 skipped");
+});
+
+test("an interrupted --rerun prints a command that repeats only the remaining times", async () => {
+  const plane = await scheduled({ suspend: true });
+  await backfill(plane, "--from 2030-03-27");
+  const interrupt = new AbortController();
+  plane.clock.after(7000, () => interrupt.abort());
+  const { err } = await backfill(plane, "--from 2030-03-27 --rerun --max-active 1", { interrupted: interrupt.signal });
+  const [, flags = ""] = /workflow backfill nightly (.+)/.exec(err) ?? [];
+  await plane.wait(10);
+  expect(await backfill(plane, flags)).toMatchObject({ peak: 1, summary: "2 succeeded, 0 failed, 1 skipped" });
+  expect(await days(plane)).toEqual(["27", "27", "28", "28", "29", "29", "30", "30"]);
+});
+
+test.each([
+  ["is running", 65, ["31", "29", "30"]],
+  ["is about to start", 55, ["31", "29", "30"]],
+  ["becomes due, even beyond its deadline", 30, ["29", "31", "30"]],
+])("with Forbid, a backfill takes turns with a scheduled run that %s", async (_, seconds, order) => {
+  const plane = await scheduled({ concurrencyPolicy: "Forbid", startingDeadlineSeconds: 5 }, { jobs: lasting("60s") });
+  await plane.wait(seconds);
+  expect(await backfill(plane, "--from 2030-03-29 --to 2030-03-30 --max-active 2")).toMatchObject({
+    code: 0,
+    peak: 1,
+    out: expect.stringContaining("because of concurrencyPolicy: Forbid"),
+    err: expect.stringContaining("--max-active 2 does not apply"),
+  });
+  const runs = (await plane.runs()).map(({ spec, status }) => `${status?.startTime} ${spec.scheduledTime}`);
+  expect(runs.sort().map((line) => line.slice(-12, -10))).toEqual(order);
+});
+
+const cancelling = { group: "one", "cancel-in-progress": true };
+test.each([
+  ["its runs", { concurrency: "one", jobs: lasting("20s") }],
+  ["its runs with cancel-in-progress", { concurrency: cancelling, jobs: lasting("20s") }],
+  ["its jobs", { jobs: { work: { ...lasting("20s").work, concurrency: cancelling } } }],
+  ["a called Workflow", { jobs: { call: { uses: "called" } } }],
+])("in the concurrency group of %s, a backfill waits instead of displacing a run", async (_, spec) => {
+  const plane = await scheduled({}, spec);
+  await plane.define({ concurrency: cancelling, jobs: lasting("20s") }, "called");
+  await plane.wait(65);
+  expect(await backfill(plane, "--from 2030-03-28 --to 2030-03-30 --max-active 3")).toMatchObject({
+    summary: "3 succeeded, 0 failed, 0 skipped",
+    out: expect.stringContaining('waiting for a free slot in concurrency group "one" (limit: 1)'),
+  });
+  expect((await plane.runs()).filter(({ status }) => status?.phase !== "Succeeded")).toEqual([]);
+});
+
+test.each([
+  ["work/approve", { uses: undefined }],
+  ["call/work/approve", { uses: "called" }],
+])("a backfill says how to approve the gate %s", async (gate, { uses }) => {
+  const jobs = { work: { "runs-on": "bash", steps: [{ name: "approve", suspend: {} }] } };
+  const plane = await scheduled({ suspend: true }, { jobs: uses === undefined ? jobs : { call: { uses } } });
+  await plane.define({ jobs }, "called");
+  const interrupt = new AbortController();
+  let text = "";
+  const write = (line: string): void => {
+    text += line;
+    if (text.includes("To approve it")) interrupt.abort();
+  };
+  await backfill(plane, "--from 2030-03-30", {
+    out: { ...fakeEnvironment().out, write },
+    interrupted: interrupt.signal,
+  });
+  expect(text).toContain(`${gate} is waiting for approval`);
+  expect(text).toMatch(/workflow resume \S+ -n default --node-field-selector/);
+});
+
 test("a time that the schedule has only delayed is left to the schedule", async () => {
   const plane = await scheduled({ cron: "* * * * *", concurrencyPolicy: "Forbid" }, { jobs: lasting("1h") });
   await plane.wait(200);
@@ -113,6 +192,8 @@ test("a run that is deleted before it ends counts as failed", async () => {
 test.each([
   ["--from 2030-02-30", {}, "Use a date"],
   ["--from 2030-03-02 --to 2030-03-01", {}, "no past times"],
+  ["--from 2030-03-01 --rerun-before 2030-03-02", {}, "Use a time"],
+  ["--from 2030-03-01 --rerun --rerun-before 2030-03-02T00:00:00Z", {}, "cannot be used with"],
   ["--from 2020-01-01", {}, "more than 1000"],
   ["--from 2030-03-01 --entry 1", {}, "no schedule entry 1"],
   ["--from 2030-03-01", { on: {} }, "has no schedule"],

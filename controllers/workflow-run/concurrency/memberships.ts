@@ -2,8 +2,10 @@ import {
   type ConcurrencyStatus,
   type JobStatus,
   maxListedJobs,
+  type WorkflowRun,
   type WorkflowRunStatus,
 } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import {
   concurrencyMachine,
@@ -26,8 +28,11 @@ import type { GroupEvents } from "./groups.ts";
  */
 export class GroupMemberships {
   readonly #all: Map<string | undefined, ConcurrencyStatus>;
+  readonly #isBackfill: boolean;
 
-  constructor({ concurrency = [] }: WorkflowRunStatus, events: GroupEvents | undefined) {
+  /** @param root the top-level run */
+  constructor({ concurrency = [] }: WorkflowRunStatus, events: GroupEvents | undefined, root: WorkflowRun) {
+    this.#isBackfill = root.metadata.labels?.[labels.backfill] !== undefined;
     const memberships = concurrency.map((membership) => {
       const event = events?.get(membership.job);
       return event
@@ -59,8 +64,13 @@ export class GroupMemberships {
       return;
     }
     const policy = policyOf(plan, values);
-    if ("problem" in policy) reject(policy.problem);
-    else this.#all.set(job, newMembership({ ...base, group: groupName(group, plan.repository?.(values)), ...policy }));
+    if ("problem" in policy) {
+      reject(policy.problem);
+      return;
+    }
+    // A member with a limit waits in line, so a backfill displaces neither the scheduled run nor its own runs.
+    const applied = this.#isBackfill ? ({ limit: policy.limit ?? 1, queue: "max" } as const) : policy;
+    this.#all.set(job, newMembership({ ...base, group: groupName(group, plan.repository?.(values)), ...applied }));
   }
 
   /** Returns the memberships. Finished jobs are omitted. */

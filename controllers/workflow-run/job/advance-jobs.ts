@@ -72,7 +72,7 @@ export function* advanceJobs(
 
 /** Returns the state before the first job advances. */
 export function* newAccumulator(context: RunContext, plan: WorkflowPlan, status: WorkflowRunStatus): Work<Accumulator> {
-  const memberships = new GroupMemberships(status, context.groupEvents);
+  const memberships = new GroupMemberships(status, context.groupEvents, context.root ?? context.run);
   if (plan.concurrency !== undefined && status.phase !== "Stopping")
     memberships.join(undefined, plan.concurrency, { ...valuesOf(context) }, context.now);
   const isAdmitted = plan.concurrency === undefined || holdsGroup(memberships.of());
