@@ -4,6 +4,8 @@ import type { Cancel } from "#kube/ports.ts";
 import { type Archiver, type ArchiveSettings, createArchiver } from "./archive/controller.ts";
 import { trackArchiveIdentity } from "./archive/identity.ts";
 import { createBatchController } from "./batch/controller.ts";
+import { DeletionTracker } from "./decision-log/deletions.ts";
+import { logChanges } from "./decision-log/watch.ts";
 import { createFunctionController } from "./function/index.ts";
 import { type ControllerDeps, createInformers, type Informers, startInformers } from "./informers.ts";
 import { createPersistentWorkspace } from "./persistent-workspace/index.ts";
@@ -44,8 +46,10 @@ export interface Controllers {
 }
 
 /** Creates all controllers of the `controller` process, which share one set of caches. */
-export function createControllers(base: ControllerDeps, settings: ControllerSettings): Controllers {
+export function createControllers(ports: ControllerDeps, settings: ControllerSettings): Controllers {
+  const base = { ...ports, deletions: new DeletionTracker() };
   const informers = createInformers(base);
+  logChanges(base.logger, informers, base.deletions);
   const identity = trackArchiveIdentity(base, informers, settings.pool);
   const archiver = createArchiver(base, informers, identity, {
     ...settings.archive,

@@ -30,6 +30,7 @@ import { createInformer } from "#kube/informer.ts";
 import type { Clock, Logger, Random, Recorder } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { usedBy } from "#workflows/collect-templates.ts";
+import type { DeletionTracker } from "./decision-log/deletions.ts";
 import { reservationOf } from "./pods.ts";
 import type { Tally } from "./tally.ts";
 
@@ -46,6 +47,8 @@ export interface ControllerDeps {
   /** Absent if the archive is disabled. */
   readonly archive?: Archive | undefined;
   readonly archiver?: ArchiverState;
+  /** Absent if deletions by other clients are not logged. */
+  readonly deletions?: DeletionTracker;
 }
 
 export interface ArchiverState {

@@ -12,6 +12,7 @@ import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Archive, ArchiveRecord } from "#archive/port.ts";
 import { mergeRecords } from "#archive/record.ts";
+import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ArchiverState, ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
@@ -132,10 +133,10 @@ export function createArchiver(
       ],
       [batches, informers.batches.byIndex("owner", metadata.uid).filter((batch) => !isBatchDone(batch))],
     ];
+    const reason = `its owner, WorkflowRun ${metadata.name}, was deleted and is waiting for the archive`;
     for (const [resource, objects] of children) {
-      for (const { metadata: child } of objects.filter((each) => each.metadata.namespace === metadata.namespace)) {
-        const preconditions = { uid: child.uid, resourceVersion: child.resourceVersion };
-        await orNothing(client.of(resource).delete(child, { preconditions }));
+      for (const child of objects.filter((each) => each.metadata.namespace === metadata.namespace)) {
+        await orNothing(deleteObject(deps, resource, child, { reason, ifUnchanged: true }));
       }
     }
   }

@@ -7,6 +7,7 @@ import { keyOf } from "#api/meta.ts";
 import { chunkName } from "#api/names.ts";
 import type { Reason } from "#api/reasons.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
+import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { familyOf, isNeededBy, jobIn } from "#controllers/workflow-run/run/family.ts";
@@ -118,7 +119,8 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
     const { metadata } = effect.run;
     const { uid, resourceVersion } = metadata;
     if (effect.type === "delete") {
-      await orNothing(client.of(runs).delete(metadata, { preconditions: { uid } }));
+      const reason = `Batch ${batch.metadata.name} no longer needs the Run of this chunk`;
+      await orNothing(deleteObject(deps, runs, effect.run, { reason }));
       return informers.runs.noteDelete(effect.run);
     }
     const termination = { mode: "Immediate", message: `Batch ${batch.metadata.name} was stopped or suspended` };

@@ -43,7 +43,7 @@ export function createFunctionController(
   installation: Installation | undefined,
 ): Controller {
   const { client, clock } = deps;
-  const effectDeps = { client, informers };
+  const effectDeps = { ...deps, informers };
   const resyncKeys = () => keysOf(informers.functions);
   const controller = createController({ name: "function", reconcile, resyncKeys, workers: 4, ...deps });
   const reports = demandRef(installation);
@@ -223,7 +223,7 @@ export function createFunctionController(
       case "delete":
         return deleteReplica(effectDeps, effect.run);
       case "pruneRevisions":
-        return pruneRevisions(client, owner, effect.status);
+        return pruneRevisions(deps, owner, effect.status);
       case "removeFinalizer": {
         // The status write of this pass has changed the resourceVersion.
         const [current] = informers.functions.byIndex("uid", uid);

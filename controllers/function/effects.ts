@@ -5,22 +5,22 @@ import { functionFinalizer } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { replicaName } from "#api/names.ts";
 import { functions, runs } from "#api/resources.ts";
+import { type DeletionDeps, deleteObject } from "#controllers/decision-log/deletions.ts";
+import { objectFields } from "#controllers/decision-log/fields.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists, StatusError } from "#kube/transport.ts";
 import { buildReplica } from "./replicas.ts";
 import { loadRevision } from "./revisions.ts";
 import type { Rejection } from "./seen.ts";
 
-export interface EffectDeps {
-  readonly client: Client;
+export interface EffectDeps extends DeletionDeps {
   readonly informers: Pick<Informers, "runs" | "functions">;
 }
 
 /** Creates a replica. Returns a rejection if repeating the request would not help. */
 export async function createReplica(
-  { client, informers }: EffectDeps,
+  { client, informers, logger }: EffectDeps,
   owner: FunctionResource,
   revision: FunctionRevision,
   index: number,
@@ -30,7 +30,10 @@ export async function createReplica(
   const template = await loadRevision(client, owner, revision);
   if (template === undefined) return rejected(`ControllerRevision ${revision.name} was deleted or replaced`);
   try {
-    informers.runs.noteWrite(await client.of(runs).create(buildReplica(owner, template, revision.hash, index)));
+    const created = await client.of(runs).create(buildReplica(owner, template, revision.hash, index));
+    informers.runs.noteWrite(created);
+    const reason = `Function ${owner.metadata.name} needs a replica of revision ${revision.number}`;
+    logger.info("created a replica", { ...objectFields(runs.kind, created), reason });
   } catch (error) {
     if (error instanceof StatusError && [400, 403, 413, 422].includes(error.code)) {
       return rejected(error.message);
@@ -53,18 +56,23 @@ export async function confirmGone({ client, informers }: EffectDeps, { metadata 
 }
 
 /** Drains a ready replica, and cancels any other. The resourceVersion prevents cancelling a replica that has just become ready. */
-export async function retireReplica({ client, informers }: EffectDeps, run: Run, message: string): Promise<void> {
+export async function retireReplica(
+  { client, informers, logger }: EffectDeps,
+  run: Run,
+  message: string,
+): Promise<void> {
   const { uid, resourceVersion } = run.metadata;
   const termination = { mode: acceptsCalls(run) ? "Drain" : "Immediate", message };
   const patch = { metadata: { uid, resourceVersion }, spec: { termination } };
   const written = await orNothing(client.of(runs).patch(run.metadata, patch));
-  if (written === undefined) informers.runs.noteDelete(run);
-  else informers.runs.noteWrite(written, resourceVersion);
+  if (written === undefined) return informers.runs.noteDelete(run);
+  informers.runs.noteWrite(written, resourceVersion);
+  logger.info("retired a replica", { ...objectFields(runs.kind, run), reason: message });
 }
 
-export async function deleteReplica({ client, informers }: EffectDeps, run: Run): Promise<void> {
-  await orNothing(client.of(runs).delete(run.metadata, { preconditions: { uid: run.metadata.uid } }));
-  informers.runs.noteDelete(run);
+export async function deleteReplica(deps: EffectDeps, run: Run): Promise<void> {
+  await orNothing(deleteObject(deps, runs, run, { reason: "the replica has finished, and its log is no longer kept" }));
+  deps.informers.runs.noteDelete(run);
 }
 
 /** Adds or removes the finalizer that keeps a deleted Function until its replicas have finished their calls. */

@@ -1,7 +1,9 @@
 /** Stores the templates of a Function's revisions in ControllerRevisions. */
+
 import { isReplicaOf, replicaSelector } from "#api/functions.ts";
 import type { FunctionResource, FunctionRevision, FunctionStatus, FunctionTemplate } from "#api/kinds/function.ts";
 import { labels } from "#api/labels.ts";
+import { type DeletionDeps, deleteObject } from "#controllers/decision-log/deletions.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";
@@ -45,13 +47,18 @@ export async function loadRevision(
 }
 
 /** Deletes the ControllerRevisions that the status does not list, including any that an interrupted pass left behind. */
-export async function pruneRevisions(client: Client, owner: FunctionResource, status: FunctionStatus): Promise<void> {
-  const revisions = client.of(controllerRevisions);
+export async function pruneRevisions(
+  deps: DeletionDeps,
+  owner: FunctionResource,
+  status: FunctionStatus,
+): Promise<void> {
+  const revisions = deps.client.of(controllerRevisions);
   const { namespace, name } = owner.metadata;
   const { items } = await revisions.list({ namespace, labelSelector: replicaSelector(name) });
   for (const stored of items) {
     const isListed = status.revisions?.some((revision) => revision.name === stored.metadata.name);
     if (isListed || !isReplicaOf(stored, owner) || stored.revision > (status.revision ?? 0)) continue;
-    await orNothing(revisions.delete(stored.metadata, { preconditions: { uid: stored.metadata.uid } }));
+    const reason = `Function ${name} no longer keeps revision ${stored.revision}`;
+    await orNothing(deleteObject(deps, controllerRevisions, stored, { reason }));
   }
 }

@@ -9,6 +9,7 @@ import { withStatus } from "#api/status.ts";
 import { awaitsFirstRun } from "#api/workspace-binding.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
 import { pendingSave, savesWithoutRuntime } from "#api/workspace-save.ts";
+import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
 import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf, spaceOf } from "#controllers/pods.ts";
 import { featuresOfPod } from "#controllers/scheduler/pod-view.ts";
@@ -338,7 +339,13 @@ export function createPersistentWorkspace(
 
   async function requestDeletion(workspace: PersistentWorkspace): Promise<void> {
     try {
-      await workspaceClient.delete(workspace.metadata, { preconditions: { uid: workspace.metadata.uid } });
+      // This reconcile may have just stored the reason.
+      const stored = informers.workspaces.get(keyOf(workspace)) ?? workspace;
+      const reason =
+        stored.status?.reason === "WorkspaceEvicted"
+          ? "its disk space or its Pod is needed before its TTL has expired"
+          : "it was unused for its TTL (ttlSecondsAfterUnused)";
+      await deleteObject(deps, persistentWorkspaces, workspace, { reason });
       informers.workspaces.noteDelete(workspace);
     } catch (error) {
       if (!isNotFound(error) && !isConflict(error)) throw error; // deleted, or replaced by an object with the same name

@@ -7,6 +7,7 @@ import { type KubeObject, keyOf } from "#api/meta.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
 import { hasUnreportedActions, isStillNeeded, workflowOf, workflowRunTtl } from "#controllers/ttl/workflow-runs.ts";
 import { runsBeyondDefaultLimits } from "#controllers/workflow-schedule/decide.ts";
@@ -17,7 +18,7 @@ import type { ResourceType } from "#kube/resource.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
 import { recordedEntries } from "#workflows/scheduled-run.ts";
-import { expiredWork, type FinishedWork, overridesHistoryLimits, type RetentionSettings } from "./plan.ts";
+import { expiredWork, type FinishedWork, overridesHistoryLimits, type RetentionSettings, whyExpired } from "./plan.ts";
 
 /** A reconcile scans the caches, so it runs on a timer instead of after each change. */
 const intervalMs = 60_000;
@@ -27,12 +28,12 @@ const maxDeletionsPerReconcile = 500;
 interface Candidate<T = KubeObject> extends FinishedWork {
   readonly object: T;
   mustWait(): boolean;
-  remove(): Promise<void>;
+  remove(reason: string): Promise<void>;
 }
 
 /** Deletes old Runs, WorkflowRuns and Batches that have neither a TTL nor a controlling owner. */
 export function createRetention(deps: ControllerDeps, informers: Informers, settings: RetentionSettings): Controller {
-  const { client, clock } = deps;
+  const { clock } = deps;
   const controller = createController({ name: "retention", reconcile, ...deps });
   controller.enqueue("all");
 
@@ -47,7 +48,7 @@ export function createRetention(deps: ControllerDeps, informers: Informers, sett
     for (const work of expiredWork(finished, settings, clock.now())) {
       if (work.mustWait()) continue;
       try {
-        await work.remove();
+        await work.remove(whyExpired(work, settings, clock.now()));
         if (++deleted === maxDeletionsPerReconcile) return after(0, "more expired objects");
       } catch (error) {
         // An object that a policy protects must not block the other objects.
@@ -87,7 +88,7 @@ export function createRetention(deps: ControllerDeps, informers: Informers, sett
     mustWait: (object: T) => boolean = () => false,
   ): Generator<Candidate<T>> {
     for (const object of informer.values()) {
-      const { namespace = "", uid, resourceVersion, creationTimestamp, deletionTimestamp } = object.metadata;
+      const { namespace = "", creationTimestamp, deletionTimestamp } = object.metadata;
       if (controllerOf(object).length > 0 || object.spec.ttlSecondsAfterFinished !== undefined) continue;
       if (deletionTimestamp !== undefined || !isEligible(object)) continue;
       yield {
@@ -97,10 +98,9 @@ export function createRetention(deps: ControllerDeps, informers: Informers, sett
         finishedAt: Math.max(parseTime(object.status?.completionTime) ?? 0, parseTime(creationTimestamp) ?? 0),
         objects: countObjects(object),
         mustWait: () => mustWait(object),
-        async remove() {
+        async remove(reason) {
           // The version protects an object that was retried or given a TTL after the cache saw it.
-          const preconditions = { uid, resourceVersion };
-          await client.of(resource).delete(object.metadata, { preconditions, propagationPolicy: "Background" });
+          await deleteObject(deps, resource, object, { reason, ifUnchanged: true, propagationPolicy: "Background" });
           informer.noteDelete(object);
         },
       };

@@ -30,14 +30,23 @@ const reserveFraction = 0.5;
 export const overridesHistoryLimits = (settings: RetentionSettings | undefined): boolean =>
   settings?.runsPerWorkflow !== undefined;
 
+const exceedsMaxAge = ({ finishedAt }: FinishedWork, { maxAgeSeconds = Infinity }: RetentionSettings, now: number) =>
+  now - finishedAt >= maxAgeSeconds * 1000;
+
+/** Returns which limit expired work exceeds, for the log. */
+export function whyExpired(work: FinishedWork, settings: RetentionSettings, now: number): string {
+  return exceedsMaxAge(work, settings, now)
+    ? `it finished more than ${settings.maxAgeSeconds}s ago (retention.maxAge)`
+    : `its namespace has more than ${settings.maxObjects} objects of finished work (retention.maxObjects)`;
+}
+
 /** Returns the work that is too old, or whose namespace has no capacity for it. The oldest work is first. */
 export function expiredWork<T extends FinishedWork>(
   finished: readonly T[],
   settings: RetentionSettings,
   now: number,
 ): T[] {
-  const { maxAgeSeconds = Infinity } = settings;
-  const isTooOld = (work: T) => now - work.finishedAt >= maxAgeSeconds * 1000;
+  const isTooOld = (work: T) => exceedsMaxAge(work, settings, now);
   const newestFirst = finished.toSorted((a, b) => b.finishedAt - a.finishedAt);
   const recent = newestFirst.filter((work) => !isTooOld(work));
   const namespaces = Map.groupBy(recent, (work) => work.namespace);

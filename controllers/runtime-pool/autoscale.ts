@@ -11,6 +11,7 @@ import {
   drainingSince,
   isGone,
   isLeaving,
+  newTemplateReason,
   type Plan,
   type PoolChange,
   type PoolPod,
@@ -93,7 +94,7 @@ export function autoscale(seen: SeenScaled, { now, hasPassed }: ReconcileTime): 
   const kept = living.slice(0, policy.maxReplicas);
   const { needed, missing } = demandOf(seen, kept);
   if (current === undefined) {
-    const changes = [{ kind: "create", replicas: missing } as const];
+    const changes = [{ kind: "create", replicas: missing, reason: newTemplateReason } as const];
     return { changes, replicas: missing, idleSince: new Map() };
   }
   const { set } = current;
@@ -128,12 +129,13 @@ export function autoscale(seen: SeenScaled, { now, hasPassed }: ReconcileTime): 
 
   const wanted = living.length + missing;
   const hasSurplus = wanted < asked && (asked > policy.maxReplicas || hasTimedOut(withoutPod));
-  if (wanted > asked) changes.push({ kind: "grow", set, replicas: wanted });
+  if (wanted > asked) changes.push({ kind: "grow", set, replicas: wanted, reason: "autoscaling needs more Pods" });
   else if (changes.length === 0 && (leaving.size > 0 || hasSurplus) && canShrink(seen, living)) {
     // The ReplicaSet cannot tell marked Pods apart, so they are all removed together.
     if (hasPassed(settledAt)) {
       const pods = [...leaving].map(({ pod }) => pod);
-      changes.push({ kind: "shrink", set, replicas: wanted - pods.length, pods, onlyIfIdle: true });
+      const reason = "autoscaling needs fewer Pods";
+      changes.push({ kind: "shrink", set, replicas: wanted - pods.length, pods, reason, onlyIfIdle: true });
     }
   }
   return {

@@ -126,7 +126,7 @@ test("autoscaling does not remove a Pod whose Run the cache has not seen yet", a
   const changeWithEmptyCache = poolEffects(deps, createInformers(deps));
   const runtime = await plane.client.of(runtimes).get({ name: "bash", namespace });
   const set = await onlySet();
-  const changes = [{ kind: "shrink", set, replicas: 1, pods: [busy], onlyIfIdle: true } as const];
+  const changes = [{ kind: "shrink", set, replicas: 1, pods: [busy], reason: "idle", onlyIfIdle: true } as const];
   await expect(
     changeWithEmptyCache(runtime, set.spec.template, "hash", { changes }, new AbortController().signal),
   ).rejects.toThrow("Pod busy received a Run");

@@ -4,6 +4,8 @@ import type { New } from "#api/meta.ts";
 import { replicaSetName } from "#api/names.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { leavingCost } from "#api/retirement.ts";
+import { deleteObject } from "#controllers/decision-log/deletions.ts";
+import { objectFields } from "#controllers/decision-log/fields.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
 import {
   controllerReference,
@@ -27,7 +29,8 @@ const has = (existing: Marks = {}, wanted: Marks = {}) =>
   Object.entries(wanted).every(([key, value]) => existing[key] === (value ?? undefined));
 
 /** Performs the writes for pools, which change ReplicaSets and the annotations on their Pods. */
-export function poolEffects({ client, clock, random }: ControllerDeps, informers: Informers) {
+export function poolEffects(deps: ControllerDeps, informers: Informers) {
+  const { client, clock, random, logger } = deps;
   const podClient = client.of(pods);
   const setClient = client.of(replicaSets);
 
@@ -76,13 +79,13 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
       case "shrink":
         if (change.onlyIfIdle) await confirmIdle(runtime, change.pods);
         for (const pod of change.pods) await annotate(pod, { [annotations.deletionCost]: leavingCost });
-        return scale(change.set, change.replicas);
+        return scale(change);
       case "grow":
-        return scale(change.set, change.replicas);
+        return scale(change);
       case "retry":
         return annotateSet(change.set, annotations.retriedAt, timestamp(clock.now()));
       case "remove":
-        return remove(change.set);
+        return remove(change.set, change.reason);
       default:
         change satisfies never;
     }
@@ -92,7 +95,7 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
     runtime: Runtime,
     template: PodTemplateSpec,
     hash: string,
-    { replicas, reservedFor }: Extract<PoolChange, { kind: "create" }>,
+    { replicas, reservedFor, reason }: Extract<PoolChange, { kind: "create" }>,
     own: string | undefined,
   ): Promise<void> {
     const identity = {
@@ -120,7 +123,9 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
       },
     };
     try {
-      informers.replicaSets.noteWrite(await setClient.create(set));
+      const created = await setClient.create(set);
+      informers.replicaSets.noteWrite(created);
+      logger.info("scaled", { ...objectFields(replicaSets.kind, created), from: 0, to: replicas, reason });
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;
       const taken = await orNothing(setClient.get(set.metadata));
@@ -151,10 +156,14 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
     }
   }
 
-  async function scale(set: ReplicaSet, replicas: number): Promise<void> {
+  async function scale(change: Extract<PoolChange, { kind: "grow" | "shrink" }>): Promise<void> {
+    const { set, replicas, reason } = change;
     if (set.spec.replicas === replicas) return;
     const written = await setClient.update({ ...set, spec: { ...set.spec, replicas } });
     informers.replicaSets.noteWrite(written, set.metadata.resourceVersion);
+    const removedPods = change.kind === "shrink" ? change.pods.map(({ metadata }) => metadata.name) : undefined;
+    const from = set.spec.replicas;
+    logger.info("scaled", { ...objectFields(replicaSets.kind, set), from, to: replicas, removedPods, reason });
   }
 
   async function annotateSet(set: ReplicaSet, key: string, value: string | undefined): Promise<void> {
@@ -164,10 +173,9 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
     informers.replicaSets.noteWrite(written, set.metadata.resourceVersion);
   }
 
-  async function remove(set: ReplicaSet): Promise<void> {
-    const { uid, resourceVersion } = set.metadata;
+  async function remove(set: ReplicaSet, reason: string): Promise<void> {
     try {
-      await setClient.delete(set.metadata, { preconditions: { uid, resourceVersion } });
+      await deleteObject(deps, replicaSets, set, { reason, ifUnchanged: true });
       informers.replicaSets.noteDelete(set);
     } catch (error) {
       if (!isNotFound(error)) throw error;

@@ -34,12 +34,26 @@ export function eventsOf(old: RuntimeStatus | undefined, status: RuntimeStatus):
   return found;
 }
 
-/** Returns an Event if the new status changes the desired number of Pods. */
-export function scalingEventsOf(runtime: Runtime, status: RuntimeStatus): PoolEvent[] {
+export interface PoolScaling {
+  readonly from: number;
+  readonly to: number;
+  readonly reason: string;
+}
+
+/** Returns how the new status changes the desired number of Pods, if it does. */
+export function scalingOfPool(runtime: Runtime, status: RuntimeStatus): PoolScaling | undefined {
   const from = runtime.status?.desiredReplicas;
   const to = status.desiredReplicas;
-  if (from === undefined || to === undefined || from === to) return [];
-  const message = `Scaled from ${from} to ${to} because ${causeOf(runtime, status, from, to)}`;
+  if (from === undefined || to === undefined || from === to) return undefined;
+  return { from, to, reason: causeOf(runtime, status, from, to) };
+}
+
+/** Returns an Event if the new status changes the desired number of Pods. */
+export function scalingEventsOf(runtime: Runtime, status: RuntimeStatus): PoolEvent[] {
+  const scaling = scalingOfPool(runtime, status);
+  if (scaling === undefined) return [];
+  const { from, to, reason } = scaling;
+  const message = `Scaled from ${from} to ${to} because ${reason}`;
   return [{ type: "Normal", reason: to > from ? "ScalingUp" : "ScalingDown", message }];
 }
 

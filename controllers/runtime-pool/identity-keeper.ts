@@ -2,6 +2,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject, New } from "#api/meta.ts";
 import { keyOf } from "#api/meta.ts";
+import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import { type ControllerDeps, controllerOf } from "#controllers/informers.ts";
 import { clusterRoles, networkPolicies, podDisruptionBudgets, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { isTerminating } from "#kube/events.ts";
@@ -140,7 +141,7 @@ function createPart<T extends KubeObject>(
     const stale = staleAnnotations(live, object);
     if (contains(live, object) && Object.keys(stale).length === 0) return undefined;
     if (isReplaced(live, object)) {
-      await remove(live);
+      await remove(live, "it differs from what the Runtime needs, and must be created again");
       informer.noteWrite(await api.create(object));
     } else {
       informer.noteWrite(await api.patch(object.metadata, patchOf(object, live, stale)));
@@ -148,9 +149,8 @@ function createPart<T extends KubeObject>(
     return undefined;
   }
 
-  async function remove(live: T): Promise<void> {
-    const { uid, resourceVersion } = live.metadata;
-    await orNothing(api.delete(live.metadata, { preconditions: { uid, resourceVersion } }));
+  async function remove(live: T, reason: string): Promise<void> {
+    await orNothing(deleteObject(deps, resource, live, { reason, ifUnchanged: true }));
     informer.noteDelete(live);
   }
 
@@ -164,7 +164,8 @@ function createPart<T extends KubeObject>(
     async ensureAbsent(runtime, signal) {
       await informer.whenSynced(signal);
       const live = informer.get(keyOf(wanted(runtime)));
-      if (live !== undefined && belongsTo(runtime, live) && !live.metadata.deletionTimestamp) await remove(live);
+      if (live !== undefined && belongsTo(runtime, live) && !live.metadata.deletionTimestamp)
+        await remove(live, "the Runtime no longer needs it");
     },
     wakeAll() {
       for (const object of informer.values()) wakeFor(object);
@@ -173,7 +174,8 @@ function createPart<T extends KubeObject>(
       await informer.whenSynced(signal);
       const [namespace, name = ""] = runtime.split("/");
       const live = informer.get(`${namespace}/${identityName(name)}`);
-      if (live !== undefined && isLeftOver(live, agentRole) && !live.metadata.deletionTimestamp) await remove(live);
+      if (live !== undefined && isLeftOver(live, agentRole) && !live.metadata.deletionTimestamp)
+        await remove(live, "its Runtime was deleted");
     },
     async ensure(runtime, signal) {
       try {

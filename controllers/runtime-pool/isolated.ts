@@ -62,7 +62,10 @@ export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: See
   const changes: PoolChange[] = [];
   const isOver = (since: number | undefined, ms: number) => since !== undefined && time.hasPassed(since + ms);
   const isBroken = (pod: Pod | undefined) => pod !== undefined && isOver(unreadySince(pod), unreadyMs);
-  const retire = ({ set, pod }: Candidate) => changes.push(pod ? { kind: "drain", pod } : { kind: "remove", set });
+  const retire = ({ set, pod }: Candidate) =>
+    changes.push(
+      pod ? { kind: "drain", pod } : { kind: "remove", set, reason: "it has no isolated Pod, and none is needed" },
+    );
   const waiting = new Map(claims.map((claim) => [claim.uid, claim]));
   const unused: Candidate[] = [];
   let free = max;
@@ -72,6 +75,8 @@ export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: See
     const isUsed = pod !== undefined && wasUsed(pod);
     const drainingSince = parseTime(pod?.metadata.annotations?.[annotations.draining]);
     const reservation = reservationOf(set);
+    const remove = () =>
+      changes.push({ kind: "remove", set, reason: whyRemoved({ isUsed, isCurrent, isBroken: isBroken(pod) }) });
     const claim = isUsed ? undefined : waiting.get(reservation ?? "");
     if (reservation !== undefined && isUsed) changes.push({ kind: "reserve", set, workspace: undefined });
     else if (claim !== undefined) {
@@ -79,10 +84,10 @@ export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: See
       // The workspace reports containers that do not start, and then gives up its claim.
       const isStarting = claim.hasContainers && !claim.isBound;
       const isUseless = !claim.isBound && (drainingSince !== undefined || !isCurrent);
-      if (!isBusy && (isUseless || (!isStarting && isBroken(pod)))) changes.push({ kind: "remove", set });
+      if (!isBusy && (isUseless || (!isStarting && isBroken(pod)))) remove();
     } else if (!isBusy) {
       if (drainingSince !== undefined) {
-        if (isOver(drainingSince, lingerMs)) changes.push({ kind: "remove", set });
+        if (isOver(drainingSince, lingerMs)) remove();
       } else if (reservation === undefined && isCurrent && !isUsed && !isBroken(pod)) unused.push({ set, pod });
       else retire({ set, pod });
     }
@@ -93,13 +98,16 @@ export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: See
     if (isBound || free <= runsAhead) continue;
     const [warm] = hasContainers ? [] : unused.splice(runsAhead, 1);
     changes.push(
-      warm ? { kind: "reserve", set: warm.set, workspace: uid } : { kind: "create", replicas: 1, reservedFor: uid },
+      warm
+        ? { kind: "reserve", set: warm.set, workspace: uid }
+        : { kind: "create", replicas: 1, reservedFor: uid, reason: "a workspace needs an isolated Pod" },
     );
     free--;
   }
   const needed = Math.max(0, Math.min(wanted, free));
   for (const surplus of unused.slice(needed)) retire(surplus);
-  for (let count = unused.length; count < needed; count++) changes.push({ kind: "create", replicas: 1 });
+  for (let count = unused.length; count < needed; count++)
+    changes.push({ kind: "create", replicas: 1, reason: "a waiting Run or isolatedPods.warm needs an isolated Pod" });
   const changed = new Set(changes.flatMap((change) => ("set" in change ? [change.set] : [])));
   for (const { set } of sets) if (!changed.has(set)) changes.push(...observeQuota(set, time).changes);
   return { changes };
@@ -118,4 +126,10 @@ function unreadySince(pod: Pod): number | undefined {
   const started = parseTime(containerStatuses?.[0]?.state?.running?.startedAt);
   if (isReady(pod) || started === undefined) return undefined;
   return Math.max(started, parseTime(conditionOf(conditions, "Ready")?.lastTransitionTime ?? undefined) ?? 0);
+}
+
+function whyRemoved({ isUsed, isCurrent, isBroken }: Record<"isUsed" | "isCurrent" | "isBroken", boolean>): string {
+  if (isUsed) return "its isolated Pod has been used";
+  if (!isCurrent) return "its isolated Pod has an outdated template";
+  return isBroken ? "its isolated Pod has not been ready for too long" : "its isolated Pod is no longer needed";
 }

@@ -35,9 +35,9 @@ export interface Seen {
 /** Annotations or labels to set. A null value removes the key. */
 export type Marks = Readonly<Record<string, string | null>>;
 
-/** One change to the pool. Each change is idempotent, and is recomputed from the observed state. */
+/** One change to the pool. Each change is idempotent, and is recomputed from the observed state. The `reason` is for the log. */
 export type PoolChange =
-  | { readonly kind: "create"; readonly replicas: number; readonly reservedFor?: string }
+  | { readonly kind: "create"; readonly replicas: number; readonly reservedFor?: string; readonly reason: string }
   /** Reserves an isolated Pod for the workspace with this UID, or ends the reservation. */
   | { readonly kind: "reserve"; readonly set: ReplicaSet; readonly workspace: string | undefined }
   /** Marks a Pod as draining, so that it gets no new work, or removes the mark. */
@@ -52,16 +52,19 @@ export type PoolChange =
       readonly set: ReplicaSet;
       readonly replicas: number;
       readonly pods: readonly Pod[];
+      readonly reason: string;
       /** Skips the change if the API server has an unfinished Run on one of the Pods. */
       readonly onlyIfIdle?: true;
     }
-  | { readonly kind: "grow"; readonly set: ReplicaSet; readonly replicas: number }
+  | { readonly kind: "grow"; readonly set: ReplicaSet; readonly replicas: number; readonly reason: string }
   | { readonly kind: "retry"; readonly set: ReplicaSet }
-  | { readonly kind: "remove"; readonly set: ReplicaSet };
+  | { readonly kind: "remove"; readonly set: ReplicaSet; readonly reason: string };
 
 export interface Plan {
   readonly changes: readonly PoolChange[];
 }
+
+export const newTemplateReason = "the Runtime has no Pods with its current template";
 
 export const isGone = ({ pod }: PoolPod) => isDeleting(pod) || hasEnded(pod);
 const isReady = ({ pod }: PoolPod) => isPodReady(pod);
@@ -84,7 +87,8 @@ export const isIdle = (one: PoolPod) => one.activeRuns === 0 && !one.holdsWorksp
  * - S9: If new Pods are waiting for capacity, remove empty old Pods down to the minimum, but never the last working Pod.
  */
 export function observe(seen: Seen, time: ReconcileTime): Plan {
-  if (seen.current === undefined) return { changes: [{ kind: "create", replicas: seen.replicas }] };
+  if (seen.current === undefined)
+    return { changes: [{ kind: "create", replicas: seen.replicas, reason: newTemplateReason }] };
   return { changes: [...shapeCurrent(seen.current, seen, time), ...shapeOld(seen, time)] };
 }
 
@@ -142,7 +146,8 @@ function shapeOld(seen: Seen, time: ReconcileTime): PoolChange[] {
   const hasSettled = haveDrainedFor(settleMs, displaced, time);
   const changes = seen.old.flatMap(({ set, pods }): PoolChange[] => {
     const living = livingOf(set, pods);
-    if (living.length === 0 && (set.spec.replicas ?? 0) === 0) return [{ kind: "remove", set }];
+    if (living.length === 0 && (set.spec.replicas ?? 0) === 0)
+      return [{ kind: "remove", set, reason: "its template is outdated, and it has no Pods left" }];
     const early = living.filter((one) => displaced.includes(one));
     const leaving = living.filter((one) => !kept.includes(one) && !early.includes(one));
     if (early.length > 0 && !hasSettled) return markDraining(leaving);
@@ -154,10 +159,11 @@ function shapeOld(seen: Seen, time: ReconcileTime): PoolChange[] {
               set,
               replicas: living.length - early.length,
               pods: early.map(({ pod }) => pod),
+              reason: "the Pods with the new template are waiting for capacity",
               onlyIfIdle: true,
             },
           ]
-        : letGo({ set, living, leaving, replicas: living.length }, seen, time);
+        : letGo({ set, living, leaving, replicas: living.length, reason: "a rollout replaces the Pods" }, seen, time);
     return [...markDraining(leaving), ...removal];
   });
   return [...marks, ...changes];
@@ -179,20 +185,21 @@ function shapeCurrent(
   const draining = living.filter((one) => drainingSince(one) !== undefined);
   const asked = set.spec.replicas ?? 1;
   const surplus = asked - draining.length - seen.replicas;
+  const reason = `the Runtime needs ${seen.replicas} ${seen.replicas === 1 ? "Pod" : "Pods"}`;
   if (surplus < 0) {
     const back = draining.slice(0, -surplus);
     const grow = -surplus - back.length;
     return [
       ...back.map(({ pod }): PoolChange => ({ kind: "undrain", pod })),
-      ...(grow > 0 ? [{ kind: "grow", set, replicas: asked + grow } as const] : []),
+      ...(grow > 0 ? [{ kind: "grow", set, replicas: asked + grow, reason } as const] : []),
     ];
   }
   // Replicas that have no Pod yet are free to remove. The rest follows in the next pass.
   const withoutPod = Math.min(surplus, Math.max(0, asked - living.length));
-  if (withoutPod > 0) return [{ kind: "shrink", set, replicas: asked - withoutPod, pods: [] }];
+  if (withoutPod > 0) return [{ kind: "shrink", set, replicas: asked - withoutPod, pods: [], reason }];
   const staying = living.filter((one) => drainingSince(one) === undefined);
   const leaving = surplus === 0 ? draining : [...draining, ...staying.sort(emptiestFirst).slice(0, surplus)];
-  return [...markDraining(leaving), ...letGo({ set, living, leaving, replicas: asked }, seen, time)];
+  return [...markDraining(leaving), ...letGo({ set, living, leaving, replicas: asked, reason }, seen, time)];
 }
 
 /**
@@ -228,6 +235,7 @@ interface Leave {
   readonly leaving: readonly PoolPod[];
   /** The ReplicaSet's replica count before the change. */
   readonly replicas: number;
+  readonly reason: string;
 }
 
 const timeoutOf = (one: PoolPod, { drainTimeoutMs, waitTimeoutMs = drainTimeoutMs }: Seen): number =>
@@ -240,7 +248,7 @@ export function removalDeadline(one: PoolPod, seen: Seen): number | undefined {
 }
 
 /** Removes draining Pods that are idle or have timed out from their ReplicaSet. */
-function letGo({ set, living, leaving, replicas }: Leave, seen: Seen, time: ReconcileTime): PoolChange[] {
+function letGo({ set, living, leaving, replicas, reason }: Leave, seen: Seen, time: ReconcileTime): PoolChange[] {
   const over: PoolPod[] = [];
   for (const one of leaving) {
     const deadline = removalDeadline(one, seen);
@@ -253,5 +261,6 @@ function letGo({ set, living, leaving, replicas }: Leave, seen: Seen, time: Reco
   if (wouldMiss(over, living) && !haveDrainedFor(timeoutMs, over, time)) return [];
   const wanted = replicas - over.length;
   if (over.length === 0 && (set.spec.replicas ?? 1) === wanted) return [];
-  return [{ kind: "shrink", set, replicas: wanted, pods: over.map(({ pod }) => pod) }];
+  const why = over.every(isIdle) ? reason : `${reason}, and the time for their work to finish has passed`;
+  return [{ kind: "shrink", set, replicas: wanted, pods: over.map(({ pod }) => pod), reason: why }];
 }

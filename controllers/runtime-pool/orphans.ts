@@ -26,7 +26,8 @@ export function observeOrphans(runtime: Runtime, orphans: Seen["old"]): Plan {
       (set.status.replicas ?? 0) <= pods.length &&
       pods.every((one) => isIdle(one) && !mayBeRestoringVolumes(one.pod)),
   );
-  return { changes: removable.map(({ set }) => ({ kind: "remove", set })) };
+  const reason = "it belongs to an earlier Runtime with this name, and its Pods are idle";
+  return { changes: removable.map(({ set }) => ({ kind: "remove", set, reason })) };
 }
 
 /** While a Runtime is deleted with `--cascade=orphan`, the cache can show its ReplicaSet as an orphan before it shows the deletion. */

@@ -20,8 +20,12 @@ export const readerHash = "reader";
 export function observeReader({ metadata, spec }: Runtime, set: ReplicaSet | undefined, time: ReconcileTime): Plan {
   const isRequested = !time.hasPassed(parseTime(metadata.annotations?.[annotations.readUntil]) ?? 0);
   if (spec.artifactStore !== undefined && isRequested && (set === undefined || isCurrent(set.spec.template, spec)))
-    return { changes: set === undefined ? [{ kind: "create", replicas: 1 }] : [] };
-  return { changes: set === undefined ? [] : [{ kind: "remove", set }] };
+    return {
+      changes:
+        set === undefined ? [{ kind: "create", replicas: 1, reason: "a client needs a Pod to read artifacts" }] : [],
+    };
+  const reason = "its Pod for reading artifacts is outdated or no longer needed";
+  return { changes: set === undefined ? [] : [{ kind: "remove", set, reason }] };
 }
 
 const isCurrent = (reader: PodTemplateSpec, { artifactStore }: Runtime["spec"]): boolean =>

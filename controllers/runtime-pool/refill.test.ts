@@ -5,8 +5,8 @@ import type { PoolChange } from "./observe.ts";
 import { delayRefill, refillDelayMs } from "./refill.ts";
 
 const take: PoolChange = { kind: "reserve", set: {} as ReplicaSet, workspace: "job" };
-const refill: PoolChange = { kind: "create", replicas: 1 };
-const forJob: PoolChange = { kind: "create", replicas: 1, reservedFor: "other-job" };
+const refill: PoolChange = { kind: "create", replicas: 1, reason: "warm" };
+const forJob: PoolChange = { kind: "create", replicas: 1, reservedFor: "other-job", reason: "job" };
 const planOf = (...changes: PoolChange[]) => ({ changes });
 
 test("a warm Pod that a job takes is replaced later, but a Pod for another job is created at once", () => {

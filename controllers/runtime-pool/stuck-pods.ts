@@ -21,9 +21,12 @@ export function observeStuckPods(current: Seen["current"], { now, hasPassed }: R
   // A ReplicaSet would remove a missing or pending replica instead.
   const isSettled = living.filter(({ pod }) => pod.status?.phase === "Running").length === current?.set.spec.replicas;
   if (current === undefined || first === undefined || !isSettled || !hasPassed(first.due)) return { changes: [] };
+  const reason = "the Pod has not been ready for too long, so it is replaced";
   // The next pass restores the number of replicas.
   return {
-    changes: [{ kind: "shrink", set: current.set, replicas: living.length - 1, pods: [first.pod], onlyIfIdle: true }],
+    changes: [
+      { kind: "shrink", set: current.set, replicas: living.length - 1, pods: [first.pod], reason, onlyIfIdle: true },
+    ],
   };
 }
 

@@ -8,6 +8,7 @@ import { batches, runs, sessionSnapshots, workflowRuns } from "#api/resources.ts
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
+import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { familyOf, ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { type Controller, createController } from "#kube/controller.ts";
@@ -158,8 +159,8 @@ function createTtl<T extends Finishable>(
       if (left === undefined) return done;
       if (left > 0) return after(left, "TTL");
       if (mustWait?.(live)) return after(holdRecheckMs, "the object is still needed");
-      const { uid, resourceVersion } = live.metadata;
-      await client.delete(live.metadata, { preconditions: { uid, resourceVersion }, propagationPolicy: "Background" });
+      const reason = whyExpired(live);
+      await deleteObject(deps, resource, live, { reason, ifUnchanged: true, propagationPolicy: "Background" });
       informer.noteDelete(live);
       return done;
     } catch (error) {
@@ -167,6 +168,12 @@ function createTtl<T extends Finishable>(
       if (isConflict(error)) return after(0, "the object changed during deletion");
       throw error;
     }
+  }
+
+  function whyExpired(object: T): string {
+    const ttl = ttlOf(object) ?? Infinity;
+    const hasTtlExpired = timeLeft(ttl, finishedAt(object) ?? 0, deps.clock.now()) <= 0;
+    return hasTtlExpired ? `its TTL of ${ttl}s has expired` : "it is archived, and archive.clusterRetention has passed";
   }
 
   function dueIn(object: T): number | undefined {

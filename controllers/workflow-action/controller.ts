@@ -4,6 +4,7 @@ import { keyOf } from "#api/meta.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { hasEnded as isFinalPhase } from "#api/workflow-phases.ts";
 import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
+import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { type Controller, createController } from "#kube/controller.ts";
@@ -107,8 +108,8 @@ export function createWorkflowActionController(
       const live = await actions.get(cached.metadata);
       if (live.metadata.uid !== cached.metadata.uid || !hasEnded(live)) return done;
       if (leftOf(live) > 0) return after(leftOf(live), "TTL");
-      const { uid, resourceVersion } = live.metadata;
-      await actions.delete(live.metadata, { preconditions: { uid, resourceVersion } });
+      const reason = `its TTL of ${ttlSeconds}s has expired`;
+      await deleteObject(deps, workflowActions, live, { reason, ifUnchanged: true });
       informers.workflowActions.noteDelete(live);
       return done;
     } catch (error) {

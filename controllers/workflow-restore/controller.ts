@@ -3,6 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
+import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordEvent } from "#controllers/status-events.ts";
@@ -149,11 +150,12 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
   async function discard(run: WorkflowRun | undefined): Promise<Outcome> {
     const recheck = after(recheckIntervalMs, "the cache has not caught up");
     if (run === undefined || !isPlaceholder(run) || run.metadata.deletionTimestamp !== undefined) return recheck;
-    const { namespace, uid, resourceVersion } = run.metadata;
+    const { namespace } = run.metadata;
     const owner = ownerOf(run);
     if (owner && isPlaceholder(await orNothing(api.get({ namespace, name: owner.name })))) return recheck;
-    await orNothing(api.delete(run.metadata, { preconditions: { uid, resourceVersion } }));
-    const message = "deleted the WorkflowRun, because no pending Retry is restoring it from the archive";
+    const reason = "no pending Retry is restoring it from the archive";
+    await orNothing(deleteObject(deps, workflowRuns, run, { reason, ifUnchanged: true }));
+    const message = `deleted the WorkflowRun, because ${reason}`;
     recordEvent(recorder, workflowRuns, run, { type: "Warning", reason: "WorkflowNotFound", message });
     return again;
   }

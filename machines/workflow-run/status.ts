@@ -343,7 +343,7 @@ function reasonOf(job: string | undefined): Reason {
   return (["WorkspaceLost", ...cannotStartReasons] as const).find((reason) => reason === job) ?? "JobFailed";
 }
 
-function firstBad(jobs: Readonly<Jobs>): [string, JobStatus] | undefined {
+export function firstBad(jobs: Readonly<Jobs>): [string, JobStatus] | undefined {
   const when = (job: JobStatus) => parseTime(job.completionTime) ?? Number.POSITIVE_INFINITY;
   const all = Object.entries(jobs).filter(([, job]) => failsRun(job));
   // A skipped job is a consequence, unless a Retry has fixed its cause.

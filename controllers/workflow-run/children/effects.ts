@@ -7,6 +7,7 @@ import { type KubeObject, keyOf, type New, type NewMeta } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { boundOf } from "#api/schema.ts";
 import { isDedicated } from "#api/workspace-pod.ts";
+import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import type { Informer } from "#kube/informer.ts";
@@ -64,11 +65,8 @@ export interface Effects {
 export const effectsAtOnce = 8;
 
 /** @returns the API requests that the workflow-run controller makes for the children of its runs */
-export function createEffects(
-  { client, clock, recorder }: ControllerDeps,
-  informers: Informers,
-  options: EffectsOptions,
-): Effects {
+export function createEffects(deps: ControllerDeps, informers: Informers, options: EffectsOptions): Effects {
+  const { client, clock, recorder } = deps;
   const runClient = client.of(runs);
   const workspaceClient = client.of(persistentWorkspaces);
 
@@ -202,9 +200,9 @@ export function createEffects(
   }
 
   async function deleteUnclaimed(run: Run): Promise<void> {
-    const { uid, resourceVersion } = run.metadata;
+    const reason = "it has not started, and its step no longer waits for it";
     try {
-      await runClient.delete(run.metadata, { preconditions: { uid, resourceVersion } });
+      await deleteObject(deps, runs, run, { reason, ifUnchanged: true });
       informers.runs.noteDelete(run);
     } catch (error) {
       // The Run has changed in the meantime. It no longer belongs to a step, so the follow-up asks it to terminate.
@@ -237,9 +235,9 @@ export function createEffects(
   }
 
   /** Deleting a workspace releases its Pod. */
-  async function deleteWorkspace(workspace: PersistentWorkspace): Promise<void> {
+  async function deleteWorkspace(workspace: PersistentWorkspace, reason: string): Promise<void> {
     try {
-      await workspaceClient.delete(workspace.metadata, { preconditions: { uid: workspace.metadata.uid } });
+      await deleteObject(deps, persistentWorkspaces, workspace, { reason });
     } catch (error) {
       if (!isNotFound(error) && !isConflict(error)) throw error; // deleted, or replaced by an object with the same name
     }
@@ -272,13 +270,16 @@ export function createEffects(
         do: () => reclaim(workspace, attempt),
       })),
       ...abandoned.map((run) => ({ name: run.metadata.name, do: () => cancel(run, observed) })),
-      ...saved.map((workspace) => ({ name: workspace.metadata.name, do: () => deleteWorkspace(workspace) })),
+      ...saved.map((workspace) => ({
+        name: workspace.metadata.name,
+        do: () => deleteWorkspace(workspace, "the files of its job are saved, so the job releases its Pod"),
+      })),
       ...resumed.map((workspace) => ({ name: workspace.metadata.name, do: () => setSave(workspace, null) })),
       ...unneeded.map((workspace) => ({
         name: workspace.metadata.name,
         do: async () => {
           if (hasNewAction()) return;
-          if (isDedicated(workspace)) return deleteWorkspace(workspace);
+          if (isDedicated(workspace)) return deleteWorkspace(workspace, "its job no longer needs the isolated Pod");
           const spec = { ttlSecondsAfterUnused: ttlSecondsOf(workspace), ...(workspace.spec.save && { save: null }) };
           const marks = { [annotations.evictWhen]: evictionThresholdFor(workspace, status) };
           const patch = { metadata: { uid: workspace.metadata.uid, annotations: marks }, spec };
