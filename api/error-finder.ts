@@ -34,6 +34,8 @@ const boilerplate = anyOf(
 );
 const stackFrame = /^\s+at \S.*(\)|:\d+)( \{)?$/;
 const nodeException = /^\w{0,60}Error( \[\w+\])?: /;
+/** Node.js prints an error that has no stack in brackets, and its properties after it. */
+const nodeErrorObject = /^\[(\w{0,60}Error\b.*)\] \{$/;
 const nodeCause = /^\[cause\]: /;
 /** A line that starts with a time or a level comes from a logger, so it does not continue an exception. */
 const logRecord = /^\[?(\d+[-/:]\d+[-/:]\d|(DEBUG|INFO|WARN|WARNING|CRITICAL)\b)/;
@@ -109,7 +111,8 @@ export class ErrorFinder {
     }
     // `go test -v` prints a test's output before its verdict.
     const isVerdict = text.startsWith("--- FAIL") && goTestOutput.test(previous?.lines[0] ?? "");
-    const message = { lines: [text, ...(isVerdict && previous ? previous.lines : [])], line, stream, isError };
+    const lines = [text.replace(nodeErrorObject, "$1"), ...(isVerdict && previous ? previous.lines : [])];
+    const message = { lines, line, stream, isError, hasStack: nodeErrorObject.test(text) };
     this.#last[stream] = message;
     if (isError) this.#addError(message);
     this.#trackException(message, output.endsTraceback);

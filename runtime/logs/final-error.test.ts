@@ -20,6 +20,8 @@ test.each([
   ["node", "TypeError: Cannot read properties of undefined (reading 'price')"],
   ["node-properties", "Error: ENOENT: no such file or directory, open 'missing.csv'"],
   ["node-cause", "Error: cannot load [cause]: TypeError: bad row"],
+  ["node-fetch", "TypeError: Failed to parse URL from not a url [cause]: TypeError: Invalid URL"],
+  ["node-callback", "Error: ENOENT: no such file or directory, open 'missing.csv'"],
   ["node-string", "no rows"],
   [
     "node-assert",
