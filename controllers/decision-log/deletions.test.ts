@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import type { KubeObject } from "#api/meta.ts";
-import { StatusError } from "#kube/transport.ts";
+import { failure, StatusError } from "#kube/transport.ts";
 import { DeletionTracker } from "./deletions.ts";
 
 const object = { metadata: { name: "a", uid: "uid" } } as KubeObject;
-const rejected = (code: number) => new StatusError({ code });
+const rejected = (code: number) => new StatusError(failure(code, "Rejected", "the request was rejected"));
 
 test.each([
   ["accepted", undefined, "controller"],
