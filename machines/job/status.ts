@@ -11,6 +11,7 @@ import {
 } from "#api/kinds/workflow-run.ts";
 import type { Reason } from "#api/reasons.ts";
 import type { FailureCause, RetryRules } from "#api/runs.ts";
+import { quotedStepName } from "#api/step-title.ts";
 import { jsonEqual } from "#util/json.ts";
 import { timestamp } from "#util/time.ts";
 import { step } from "../lib/settle.ts";
@@ -191,7 +192,7 @@ export function formerInstances(
 /** Returns the reason why an attempt failed, once all its steps have finished. */
 export function causeOf(steps: readonly StepStatus[]): { reason: SkipReason; message: string } {
   const bad = steps.find(isBad);
-  return { reason: reasonOf(bad?.reason), message: notSucceeded(`step ${bad?.name}`, bad ?? {}) };
+  return { reason: reasonOf(bad?.reason), message: notSucceeded(`step ${bad && quotedStepName(bad)}`, bad ?? {}) };
 }
 
 /** Returns whether recording the steps would change anything. */
