@@ -6,9 +6,12 @@ export type Map_ = Readonly<Record<string, unknown>>;
 /** Returns the members of a map, or no members for any other value. */
 export const membersOf = (value: unknown): [string, unknown][] => (isObject(value) ? Object.entries(value) : []);
 
+/** Converts a value of any type to a string. `String` throws for a map that has the key `toString`. */
+export const asString = (value: unknown): string => (typeof value === "object" ? JSON.stringify(value) : String(value));
+
 /** Converts a string, a list or a missing value to a list of strings. */
 export const listed = (value: unknown): string[] =>
-  value === undefined || value === null ? [] : (Array.isArray(value) ? value : [value]).map(String);
+  value === undefined || value === null ? [] : (Array.isArray(value) ? value : [value]).map(asString);
 
 /** Converts a title, which may contain spaces, to a valid name for a step or job. */
 export function nameFrom(text: string, fallback: string): string {

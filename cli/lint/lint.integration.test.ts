@@ -361,3 +361,14 @@ test.each([
   const text = joined(object("Workflow", "outer", "jobs: {call: {uses: inner}}"), inner);
   expect((await lint({ "ci.yaml": text })).err).toBe(`1 file: ${summary}\n`);
 });
+
+test.each([
+  "on: [@]\njobs: {a: {uses: other}}",
+  "env: {A: {valueFrom: {secretKeyRef: {name: a, key: @}}}}\njobs: {a: {uses: other}}",
+  "jobs: {a: {runs-on: bash, steps: [{uses: @}]}}",
+  "github: {}\njobs: {a: {github: {}, if: @, uses: other}}",
+])("a map that cannot be converted to a string is an ordinary error in %j", async (spec) => {
+  const { code, out } = await lint({ "ci.yaml": object("Workflow", "ci", spec.replace(/@(?!v4)/, "{toString: 1}")) });
+  expect(out).toMatch(/^ci\.yaml:\d+:\d+: Workflow ci: spec\./m);
+  expect(code).toBe(2);
+});

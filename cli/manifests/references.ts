@@ -1,5 +1,6 @@
 import { builtinInfo } from "#workflows/built-in-actions.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
+import { asString } from "#workflows/written-values.ts";
 import { suggestion } from "../closest.ts";
 import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";
@@ -97,7 +98,7 @@ function ofJobs(spec: unknown): Reference[] {
       { kind: "Workflow", name: member(job, "uses"), path: `spec.jobs[${id}].uses` },
       ...(Array.isArray(steps) ? steps : []).map((step: unknown, index) => ({
         kind: "Action",
-        name: builtinInfo(String(member(step, "uses"))) ? undefined : member(step, "uses"),
+        name: builtinInfo(asString(member(step, "uses"))) ? undefined : member(step, "uses"),
         path: `spec.jobs[${id}].steps[${index}].uses`,
       })),
     ];

@@ -9,6 +9,7 @@ import { isObject, jsonEqual } from "#util/json.ts";
 import { builtinInfo } from "#workflows/built-in-actions.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
 import type { Map_ } from "#workflows/written-values.ts";
+import { asString } from "#workflows/written-values.ts";
 import type { InputFiles } from "../environment.ts";
 import { cacheDirectory } from "../system/cache-directory.ts";
 import { localPodMemory } from "../system/memory.ts";
@@ -113,7 +114,7 @@ function importedHere(spec: Map_, runner: Readonly<Record<string, string>>, hasO
 }
 
 const usesBuiltIn = (job: unknown): job is Map_ =>
-  isObject(job) && Array.isArray(job.steps) && job.steps.some((step) => builtinInfo(String(member(step, "uses"))));
+  isObject(job) && Array.isArray(job.steps) && job.steps.some((step) => builtinInfo(asString(member(step, "uses"))));
 
 /** Returns a Runtime for this machine, and the claim for its artifacts. */
 export function machineObjects(

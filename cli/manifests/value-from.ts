@@ -1,5 +1,6 @@
 import type { ReferenceKind } from "#api/pod-layout.ts";
 import { actions, workflowRuns, workflows } from "#api/resources.ts";
+import { asString } from "#workflows/written-values.ts";
 import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";
 
@@ -29,7 +30,7 @@ export function keyReferences(variable: string, value: unknown, path: string): K
         variable,
         kind,
         name,
-        key: String(key),
+        key: asString(key),
         isOptional: optional === true,
         path: `${path}.valueFrom.${field}.name`,
       },

@@ -3,6 +3,7 @@ import { type Static, type TProperties, Type } from "@sinclair/typebox";
 import { closed } from "./model.ts";
 
 const Scalar = Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Null()]);
+export const ConditionForm = Type.Union(Scalar.anyOf, { description: "an expression or a boolean" });
 const Scalars = Type.Record(Type.String(), Scalar);
 const Mapping = Type.Union([Scalars, Type.String()]);
 const optional = <Keys extends TProperties>(keys: Keys, what: string) =>

@@ -47,11 +47,10 @@ const converters: Readonly<Record<string, (context: TemplateContext, token: Temp
 };
 
 export function githubFindings(root: YamlNode): Finding[] {
-  const nodes = nodesOf(root);
-  const errors = validate(root, nodes, "workflow-root").filter(({ path }) => !path.startsWith("on.workflow_dispatch."));
+  const errors = validate(withoutDispatchSettings(root), "workflow-root");
   if (errors.length > 0) return errors;
   // GitHub's editor checks the triggers more strictly than GitHub does, which catches typos that GitHub silently ignores.
-  return validate(root, nodes, "workflow-root-strict")
+  return validate(root, "workflow-root-strict")
     .filter(({ path }) => /^on\b/.test(path))
     .map((finding) => ({
       ...finding,
@@ -60,7 +59,16 @@ export function githubFindings(root: YamlNode): Finding[] {
     }));
 }
 
-function validate(root: YamlNode, nodes: readonly YamlNode[], definition: string): Finding[] {
+/** GitHub tolerates mistakes in `on.workflow_dispatch`. An error there would also keep the parser from checking the other keys. */
+function withoutDispatchSettings(node: YamlNode): YamlNode {
+  if (node.kind !== "map") return node;
+  if (node.path === "on.workflow_dispatch") return { ...node, members: [] };
+  if (node.path !== "" && node.path !== "on") return node;
+  return { ...node, members: node.members.map(({ key, value }) => ({ key, value: withoutDispatchSettings(value) })) };
+}
+
+function validate(root: YamlNode, definition: string): Finding[] {
+  const nodes = nodesOf(root);
   schema ??= loadSchema();
   const context = new TemplateContext(
     new TemplateValidationErrors(maxErrors, 500),

@@ -95,3 +95,26 @@ describe("anchors", () => {
     expect(findingsOf(text)).toEqual([expect.stringContaining(message)]);
   });
 });
+
+const withDispatch = (inputs: string, keys = "") =>
+  withJob(keys).replace("push", `{workflow_dispatch: {inputs: ${inputs}}}`);
+
+test.each([
+  ["{a: {type: choice, options: {x: y}}}", { a: { type: "choice" } }],
+  ["{a: {type: choice, options: x}}", { a: { type: "choice" } }],
+  ["{a: {options: [{toString: 1}], default: {toString: 1}, required: true}}", { a: { required: true } }],
+  ["{a: text}", { a: {} }],
+  ["[a]", {}],
+  ["text", {}],
+])("the dispatch inputs %s get a warning, and lose their values of the wrong type", (inputs, kept) => {
+  const text = withDispatch(inputs);
+  expect(findingsOf(text)[0]).toMatch(/^warning on.workflow_dispatch.inputs/);
+  expect(parseWorkflow(text).workflow?.on.workflow_dispatch).toEqual({ inputs: kept });
+});
+
+test("mistakes in the dispatch inputs do not hide an error elsewhere", () => {
+  const inputs = Array.from({ length: 60 }, (_, index) => `i${index}: []`);
+  expect(findingsOf(withDispatch(`{${inputs.join(", ")}}`, "env: [a]"))).toEqual([
+    expect.stringMatching(/^error jobs.a.env: /),
+  ]);
+});

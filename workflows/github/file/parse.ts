@@ -67,8 +67,26 @@ function modelOf(root: YamlNode): GithubWorkflow {
   };
   const { on, ...rest } = jsonOf(coerced(root)) as Record<string, unknown>;
   const events = isObject(on) ? membersOf(on) : listed(on).map((event) => [event, null] as const);
-  // GitHub's parser has checked the types.
-  return { ...rest, on: Object.fromEntries(events.map(([event, value]) => [event, value ?? {}])) } as GithubWorkflow;
+  const triggers = events.map(([event, value]) => [
+    event,
+    event === "workflow_dispatch" ? dispatchOf(value) : (value ?? {}),
+  ]);
+  // GitHub's parser has checked the other types.
+  return { ...rest, on: Object.fromEntries(triggers) } as GithubWorkflow;
+}
+
+const isScalar = (value: unknown): boolean => value === null || typeof value !== "object";
+
+/** A value of the wrong type in `on.workflow_dispatch` is only a warning, so the workflow runs without that value. */
+function dispatchOf(trigger: unknown): object {
+  if (!isObject(trigger) || trigger.inputs === undefined) return {};
+  const fits = ([key, value]: [string, unknown]): boolean =>
+    key === "options" ? Array.isArray(value) && value.every(isScalar) : isScalar(value);
+  const inputs = membersOf(trigger.inputs).map(([name, input]) => [
+    name,
+    Object.fromEntries(membersOf(input).filter(fits)),
+  ]);
+  return { inputs: Object.fromEntries(inputs) };
 }
 
 /** Reads an `action.yml`. Returns undefined if the file does not define an action. */

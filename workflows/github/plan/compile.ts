@@ -10,7 +10,7 @@ import { type FieldError, under } from "../../field-error.ts";
 import { ancestorsOf, buildGraph } from "../../graph.ts";
 import { checkIdentifiers } from "../../identifiers.ts";
 import { compileInputs } from "../../inputs.ts";
-import { JobForm, StepForm, WorkflowForm } from "../../plain/github-forms.ts";
+import { ConditionForm, JobForm, StepForm, WorkflowForm } from "../../plain/github-forms.ts";
 import { completeStep, type ListedStep, listSteps, maxWrittenSteps, setupStep } from "../../plain/github-steps.ts";
 import { plainJobs } from "../../plain/jobs.ts";
 import { hasForm } from "../../plain/model.ts";
@@ -24,7 +24,6 @@ import {
   type Where,
   type WorkflowPlan,
 } from "../../plan.ts";
-import type { Scalar } from "../../runner-protocol.ts";
 import { scheduleErrors } from "../../scheduled-run.ts";
 import { checkUsedName } from "../../used-name.ts";
 import { type Uses, useErrors } from "../../uses.ts";
@@ -108,8 +107,10 @@ function* compileJob(job: JobSpec, path: string, uses: Uses, errors: Errors): Wo
   if (!hasForm(JobForm, form, { path: at, errors })) return undefined;
   const work =
     job.uses === undefined ? yield* compileSteps(job, path, errors) : compileCall(job.uses, path, uses, errors);
-  const condition = checked(under(path, "if"), errors, () =>
-    job.if === undefined ? {} : { if: conditionOf(job.if as Scalar) },
+  const { if: written } = job;
+  const ofCondition = { path: under(path, "if"), errors };
+  const condition = checked(ofCondition.path, errors, () =>
+    written !== undefined && hasForm(ConditionForm, written, ofCondition) ? { if: conditionOf(written) } : {},
   );
   return checked(at, errors, () => {
     expressionsIn(form);
