@@ -11,6 +11,8 @@ import type { ClusterFlags } from "./options.ts";
 export interface ClusterContext extends ClientContext, Pick<Connection, "credentials" | "gateway"> {
   readonly server: string;
   readonly env: Environment;
+  /** The files and folders that the command has submitted, for hints about the files beside them. */
+  readonly manifestPaths?: readonly string[];
 }
 
 /**

@@ -1,10 +1,11 @@
 import { isFromArchive, lookupName } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { workflowRuns } from "#api/resources.ts";
+import { runs, workflowRuns } from "#api/resources.ts";
 import { printable } from "#sdk/text.ts";
 import { failuresOf, hasFailed } from "#sdk/workflows/failures.ts";
 import type { WholeRun } from "#sdk/workflows/watch-run.ts";
 import { listOf } from "#workflows/field-error.ts";
+import { stepHints } from "../advice/step-hints.ts";
 import { batchOfFailure, readErrorLines } from "../batches/errors.ts";
 import { workflowFailureLines } from "../summary/failures.ts";
 import type { ClusterContext } from "./context.ts";
@@ -25,10 +26,22 @@ export async function readFailureLines({ run, used }: WholeRun, cluster: Cluster
   });
   const tails = await readFailureLogs(first, cluster);
   const itemLines = await Promise.all(ofItems);
+  const { client, namespace, env, manifestPaths = [] } = cluster;
+  const hints = await stepHints(run, first, {
+    outputOf: (name) => tails.of(name),
+    findRun: (name) =>
+      client
+        .of(runs)
+        .get({ name, namespace })
+        .catch(() => undefined),
+    manifestPaths,
+    files: env.files,
+  });
   return [
     ...failures.flatMap((failure, at) => [...workflowFailureLines(failure, tails), ...(itemLines[at] ?? [])]),
     ...(failures.length === 0 ? [] : await downloadAdvice({ run, used }, cluster)),
     ...failedItemsAdvice(run, cluster),
+    ...hints,
   ];
 }
 

@@ -79,7 +79,8 @@ async function run(name: string | undefined, flags: Flags, cluster: ClusterConte
     });
   }
   if (name !== undefined) return follow([await start(name, flags, cluster)], flags, cluster);
-  return follow(await startFiles(paths ?? [], flags, cluster), flags, cluster);
+  const manifestPaths = paths ?? [];
+  return follow(await startFiles(manifestPaths, flags, cluster), flags, { ...cluster, manifestPaths });
 }
 
 async function start(

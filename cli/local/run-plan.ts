@@ -7,11 +7,13 @@ import type { Executions } from "#sdk/cluster/executions.ts";
 import { failuresOf } from "#sdk/workflows/failures.ts";
 import { noneUsed } from "#sdk/workflows/used-runs.ts";
 import { formatDuration } from "#util/duration.ts";
+import { type StepHintDeps, stepHints } from "../advice/step-hints.ts";
 import { batchOfFailure, readErrorLines } from "../batches/errors.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { apply } from "../manifests/apply.ts";
+import { member } from "../manifests/members.ts";
 import type { Plan } from "../manifests/plan.ts";
 import type { Sources } from "../manifests/sources.ts";
 import { LiveDisplay } from "../progress/live.ts";
@@ -106,6 +108,7 @@ async function inCluster(
   const unfinished = watched.unfinished();
   await watched.stop();
   const itemErrors = end === "interrupted" ? [] : await itemErrorLines(watched.view(), cluster, env);
+  const hints = await hintLines(watched, plan, env);
   return () => {
     display.end();
     const view = watched.view();
@@ -115,7 +118,7 @@ async function inCluster(
       orderOf,
       ...(out.isTerminal && { height: out.rows() }),
     });
-    summary.push(...itemErrors, ...differenceLines(view.workflowRuns, view.used, out.color));
+    summary.push(...itemErrors, ...hints, ...differenceLines(view.workflowRuns, view.used, out.color));
     out.write(`\n${summary.map((line) => `${line}\n`).join("")}`);
     return resultOf(end, view, unfinished, options.timeoutMs);
   };
@@ -135,6 +138,26 @@ async function itemErrorLines(
     }),
   );
   return (await Promise.all(reading)).flat();
+}
+
+async function hintLines(
+  watched: Watched,
+  { definitions, executions }: Plan,
+  { files }: Environment,
+): Promise<string[]> {
+  const { workflowRuns, used = noneUsed } = watched.view();
+  const runs = new Map(watched.runs().map((run) => [run.metadata.name, run]));
+  const manifests = [...definitions, ...executions.map(({ manifest }) => manifest)];
+  const deps: StepHintDeps = {
+    outputOf: (name) => watched.tails.of(runs.get(name)?.metadata.uid ?? ""),
+    findRun: async (name) => runs.get(name),
+    manifestPaths: manifests
+      .filter(({ object }) => member(object, "spec", "jobs") && !member(object, "spec", "github"))
+      .map(({ file }) => file),
+    files,
+  };
+  const hints = await Promise.all(workflowRuns.map((run) => stepHints(run, failuresOf(run, used), deps)));
+  return [...new Set(hints.flat())];
 }
 
 function createdLines({ workflowRuns, runs }: Executions): string[] {

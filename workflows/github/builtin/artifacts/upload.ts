@@ -25,7 +25,7 @@ export const uploadArtifact: BuiltInAction = {
     const matches = glob(patterns, { ...context.directories, excludeHidden });
     const files = matches.map(({ path }) => path).filter(isFile);
     if (files.length === 0) {
-      const message = `no files match the path "${patterns}", so no artifact was uploaded`;
+      const message = `no files match the path "${patterns}", so no artifact was uploaded; a relative path starts in the job's directory, and not in the working-directory of any step`;
       if (ifNone === "error") throw new StepError(message);
       return ifNone === "warn" ? context.warning(message) : context.log(message);
     }
