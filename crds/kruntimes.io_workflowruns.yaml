@@ -418,7 +418,7 @@ spec:
                                     minLength: 1
                                     maxLength: 512
                                   path:
-                                    description: Destination path, relative to the working directory. If you download several artifacts, this is the destination directory.
+                                    description: Destination path, relative to the job's directory, even if the step sets `working-directory`. If you download several artifacts, this is the destination directory.
                                     type: string
                                     pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1

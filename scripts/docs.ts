@@ -3,6 +3,7 @@ import { cp, readFile, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { Command } from "commander";
 import { preview } from "vite";
+import { schemaPath } from "./generate-schema.ts";
 import { repositoryFiles } from "./lint/files.ts";
 import { checkLinks } from "./lint/links.ts";
 import { isPage, isPicture } from "./site/paths.ts";
@@ -25,6 +26,7 @@ export async function buildSite(root: string, directory: string, files = reposit
   for (const picture of linked.filter(isPicture)) inputs.set(picture, await readFile(join(root, picture)));
   await runVitePress(inputs, { directory, pages, sidebar: sidebarOf(files) });
   await writeSourcePages(root, directory, files, linked);
+  await cp(join(root, schemaPath), join(directory, schemaPath));
   await writeExplorer(root, join(directory, "explorer"));
   await cp(new URL(import.meta.resolve("mermaid/dist/mermaid.min.js")), join(directory, "mermaid.js"));
   await cp(new URL("site/mermaid-diagram.js", import.meta.url), join(directory, "mermaid-diagram.js"));

@@ -11,6 +11,7 @@ import { generatedProtoFiles } from "./generate-proto.ts";
 import { renderPythonClient } from "./generate-python-client.ts";
 import { renderPythonModels } from "./generate-python-models.ts";
 import { renderReference } from "./generate-reference.ts";
+import { renderSchema } from "./generate-schema.ts";
 import { renderVersions } from "./generate-versions.ts";
 import { renderWorkerPrograms } from "./generate-worker-programs.ts";
 import { renderAll as renderStatecharts } from "./statecharts.ts";
@@ -34,6 +35,7 @@ const generators: readonly Generator[] = [
   { render: generatedProtoFiles, folders: ["runtime/proto/gen"] },
   { render: renderPythonClient, folders: [] },
   { render: renderPythonModels, folders: [] },
+  { render: renderSchema, folders: [] },
   { render: renderVersions, folders: [] },
   { render: renderWorkerPrograms, folders: ["runtime/agent/handlers/gen"] },
 ];

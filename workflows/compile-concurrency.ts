@@ -7,12 +7,19 @@ import { type FieldError, under } from "./field-error.ts";
 import { closed, hasForm } from "./plain/model.ts";
 import type { ConcurrencyPlan } from "./plan.ts";
 
-const Form = Type.Object(
+export const ConcurrencyForm = Type.Object(
   {
-    group: Type.String({ minLength: 1, maxLength: 1024 }),
-    limit: Type.Optional(Type.Unknown()),
-    "cancel-in-progress": Type.Optional(Type.Unknown()),
-    queue: Type.Optional(Type.String({ pattern: "^(single|max)$" })),
+    group: Type.String({ description: "Name of the group. Can contain expressions.", minLength: 1, maxLength: 1024 }),
+    limit: Type.Optional(Type.Unknown({ description: "Number of members that can be in progress at the same time." })),
+    "cancel-in-progress": Type.Optional(
+      Type.Unknown({ description: "If true, a new member stops the member that is in progress." }),
+    ),
+    queue: Type.Optional(
+      Type.String({
+        description: "With `single`, a new member replaces the waiting member. With `max`, members wait in line.",
+        pattern: "^(single|max)$",
+      }),
+    ),
   },
   closed("a group name, or a map with group, limit, cancel-in-progress and queue (single or max)"),
 );
@@ -27,7 +34,11 @@ export const limitProblem = (value: string): string | undefined =>
     ? undefined
     : `limit must be an integer from 1 to ${maxLimit}, but is ${JSON.stringify(value.slice(0, 40))}`;
 
-function compileLimit(spec: Static<typeof Form>, scope: Scope, path: string): ReturnType<typeof compileTemplate> {
+function compileLimit(
+  spec: Static<typeof ConcurrencyForm>,
+  scope: Scope,
+  path: string,
+): ReturnType<typeof compileTemplate> {
   const text = typeof spec.limit === "string" ? spec.limit : JSON.stringify(spec.limit);
   const compiled = compileTemplate(text, scope, path);
   const errors = [...compiled.errors];
@@ -53,7 +64,7 @@ export function compileConcurrency(
   const path = under(of, "concurrency");
   const errors: FieldError[] = [];
   const spec = typeof written === "string" ? { group: written } : written;
-  if (spec === undefined || !hasForm(Form, spec, { path, errors })) return { errors };
+  if (spec === undefined || !hasForm(ConcurrencyForm, spec, { path, errors })) return { errors };
   const group = compileTemplate(spec.group, scope, spec === written ? under(path, "group") : path);
   const cancels = compileFlag(spec["cancel-in-progress"], { rest: scope }, under(path, "cancel-in-progress"));
   if (spec.queue === "max" && cancels.flag === true)

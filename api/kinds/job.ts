@@ -170,7 +170,7 @@ export const StepSpec = Type.Object(
             }),
           ),
           path: WorkingPath(
-            "Destination path, relative to the working directory. If you download several artifacts, this is the destination directory.",
+            "Destination path, relative to the job's directory, even if the step sets `working-directory`. If you download several artifacts, this is the destination directory.",
           ),
         }),
         { description: "Artifacts of earlier jobs to download before the step starts.", maxItems: 32 },

@@ -4,7 +4,7 @@ import type { Scalar } from "./parse.ts";
 import { notAString, type WrongType } from "./wrong-type.ts";
 
 /** Plain-language descriptions of the patterns that several fields share. */
-const words: ReadonlyMap<string, string> = new Map([
+export const patternAdvice: ReadonlyMap<string, string> = new Map([
   [patterns.duration, "Use a duration such as 250ms, 90s, 5m or 1h30m."],
   [
     patterns.subdomain,
@@ -76,7 +76,7 @@ export function inWords(message: string, scalar?: Scalar): WrongType {
   if (type !== undefined) return type;
   const [, what, pattern = ""] = mismatch.exec(message) ?? [];
   const [, whatName, rule] = badName.exec(message) ?? [];
-  const advice = words.get(rule === undefined ? pattern : patterns[rule as "subdomain" | "label"]);
+  const advice = patternAdvice.get(rule === undefined ? pattern : patterns[rule as "subdomain" | "label"]);
   const subject = what ?? whatName;
   return subject === undefined || advice === undefined ? { message } : { message: lowerFirst(subject), advice };
 }

@@ -18,6 +18,7 @@ npm init -y >/dev/null
 npm install --no-fund --no-audit ./kruntimes-*.tgz
 # Use the Node that a user's shell finds instead of the checkout's Node.
 export PATH=${PATH//"$root/node_modules/.bin:"/}
+test -s node_modules/kruntimes/docs/reference/kruntimes.schema.json
 examples=node_modules/kruntimes/examples/data-sharing
 npx --no -- krt local run "$examples/runtime.yaml" "$examples/workflow.yaml" --follow
 npx --no -- krt completion bash >/dev/null

@@ -10,22 +10,26 @@ import { githubSteps } from "./github-steps.ts";
 import { closed, hasForm, type PlainJob, type PlainStep } from "./model.ts";
 import { type NormalizeContext, plainSteps, plainTimeout } from "./steps.ts";
 
-const env = Type.Optional(Type.Record(Type.String(), Type.Unknown()));
-const image = Type.String({ minLength: 1, maxLength: 1024 });
-const JobIds = Type.Array(Type.String({ maxLength: 63 }), {
+const env = Type.Optional(Type.Record(Type.String(), Type.Unknown(), { description: "Environment variables." }));
+const image = Type.String({ description: "Name of the container image.", minLength: 1, maxLength: 1024 });
+export const JobIds = Type.Array(Type.String({ maxLength: 63 }), {
   maxItems: 64,
   description: "a job ID, or a list of job IDs",
 });
-const Container = Type.Object(
+export const Container = Type.Object(
   { image, env },
   closed("an image name, or a map with image and env. Configure everything else in the Runtime's Pod template"),
 );
-const Service = Type.Object(
+export const Service = Type.Object(
   {
     image,
     env,
-    ports: Type.Optional(Type.Array(Type.Union([Type.String(), Type.Integer()]))),
-    options: Type.Optional(Type.String()),
+    ports: Type.Optional(
+      Type.Array(Type.Union([Type.String(), Type.Integer()]), {
+        description: "Ports of the service, as `PORT` or `HOST:CONTAINER`.",
+      }),
+    ),
+    options: Type.Optional(Type.String({ description: "Options of `docker create`, such as `--health-cmd`." })),
   },
   closed("a map with image and, optionally, env, ports and options"),
 );

@@ -6,9 +6,14 @@ import { ExternalValue } from "../expressions/external-value.ts";
 import { type FieldError, under } from "../field-error.ts";
 import { closed, hasForm } from "../plain/model.ts";
 
-const Key = Type.Optional(Type.Object(KeyRef("").properties, closed()));
-const Variable = Type.Object(
-  { valueFrom: Type.Object({ secretKeyRef: Key, configMapKeyRef: Key }, closed()) },
+const Key = (description: string) => Type.Optional(Type.Object(KeyRef("").properties, closed(description)));
+export const Variable = Type.Object(
+  {
+    valueFrom: Type.Object(
+      { secretKeyRef: Key("Selects a key of a Secret."), configMapKeyRef: Key("Selects a key of a ConfigMap.") },
+      closed("Source of the variable's value. The Runtime must list the Secret or ConfigMap."),
+    ),
+  },
   closed(
     "valueFrom with a secretKeyRef or a configMapKeyRef, such as {valueFrom: {secretKeyRef: {name: db, key: password}}}",
   ),

@@ -130,3 +130,8 @@ test("a broken link fails the build", async () => {
   const broken = new Map([["README.md", "[a](missing.md)"]]);
   await expect(buildSite(root, directory, broken)).rejects.toThrow("README.md:1: broken link missing.md");
 });
+
+test("the site serves the JSON Schema for editors", async () => {
+  const response = await fetch(`${origin}/docs/reference/kruntimes.schema.json`);
+  expect(await response.json()).toMatchObject({ title: "kruntimes" });
+});
