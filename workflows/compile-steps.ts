@@ -56,7 +56,17 @@ export function* compileSteps(
       uses: context.uses,
     });
     errors.push(...workErrors);
-    steps.push({ name: spec.name, index, path: at, ...common, env, artifacts: [], work });
+    const { name, firstLine } = spec;
+    steps.push({
+      name,
+      ...(firstLine !== undefined && { firstLine }),
+      index,
+      path: at,
+      ...common,
+      env,
+      artifacts: [],
+      work,
+    });
     yield;
   }
   return { steps, errors };

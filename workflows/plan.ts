@@ -112,6 +112,8 @@ export interface FetchWork {
 /** A step of a job or an Action. In an Action, it is always a script and downloads no artifacts. */
 export interface StepPlan {
   readonly name: string;
+  /** The start of a script that has no name, which becomes the step's title. */
+  readonly firstLine?: string;
   /** Position in its job or Action, from 0. */
   readonly index: number;
   /** Path of the step in the spec, for messages. */

@@ -1,4 +1,5 @@
 import { hash8 } from "#util/hash.ts";
+import { clip } from "#util/text.ts";
 import { type Map_, nameFrom } from "./written-values.ts";
 
 /**
@@ -24,6 +25,26 @@ export function wantedName({ id, name, uses, run }: Map_, index: number): string
   const action = typeof uses === "string" ? uses.replace(/@.*/, "").replace(/^.*\//, "") : undefined;
   const text = [id, name, action, run].find((each) => typeof each === "string" && each !== "") ?? "";
   return nameFrom(String(text).split("\n")[0] ?? "", `step-${index + 1}`);
+}
+
+/** The line is stored for every step of every matrix instance. */
+const maxLineLength = 60;
+
+/**
+ * Returns the line that displays each script without a name or an ID. Expressions are not evaluated, so the line cannot reveal a value.
+ * A repeated line gets a number.
+ */
+export function firstLines(steps: readonly Map_[]): (string | undefined)[] {
+  const counts = new Map<string, number>();
+  return steps.map(({ id, name, run }) => {
+    if (id || name || typeof run !== "string") return undefined;
+    const [first = ""] = run.replace(/^#!.*/, "").trim().split("\n", 1);
+    const line = clip(first.replace(/\p{Cc}/gu, " ").trim(), maxLineLength).toWellFormed();
+    if (line === "") return undefined;
+    const count = (counts.get(line) ?? 0) + 1;
+    counts.set(line, count);
+    return count === 1 ? line : `${line} (${count})`;
+  });
 }
 
 /** As in object names, case is ignored, and `_` equals `-`. */

@@ -159,6 +159,13 @@ const cleanupTimes = (event: string) => ({
 
 const nestedStep = {
   name: Type.String({ description: "Name of the step.", maxLength: 63 }),
+  title: Type.Optional(
+    Type.String({
+      description:
+        "Text to display instead of the name: the first line of a script that has no name or ID, or the evaluated title of a GitHub step that has expressions.",
+      maxLength: 256,
+    }),
+  ),
   phase: Enum(stepPhases, { description: "Current phase of the step." }),
   attempt: Type.Optional(Type.Integer({ description: "Attempt number of the step's Run, starting at 1.", minimum: 1 })),
   collision: Type.Optional(
@@ -181,12 +188,6 @@ const nestedStep = {
 export const StepStatus = Type.Object({
   ...nestedStep,
   ...cleanupTimes("a step that uses an Action timed out"),
-  title: Type.Optional(
-    Type.String({
-      description: "Title of a GitHub step with its expressions evaluated. Not set if the title has no expressions.",
-      maxLength: 256,
-    }),
-  ),
   warnings: Type.Optional(
     AtomicList(Type.String({ maxLength: 512 }), {
       description: "How the step behaved differently than it would on GitHub, for example by using another toolchain.",

@@ -140,8 +140,7 @@ export async function orderOf(
 
 /** Shows a step's output from the beginning. */
 async function showStep(step: StepRun, display: Display, cluster: ClusterContext, signal: AbortSignal): Promise<void> {
-  const { runName, path, earlier, unconfirmed } = step;
-  const label = path.join("/");
+  const { runName, label, earlier, unconfirmed } = step;
   try {
     const options = { follow: !earlier, cursor: fromStart, retryOpen: true };
     for await (const items of await readLog(runName, options, cluster, signal)) {

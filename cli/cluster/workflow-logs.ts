@@ -172,9 +172,8 @@ class Printer {
 
   async show(step: StepRun): Promise<void> {
     if (!this.#shows.isWanted(step)) return;
-    const { runName, path, earlier } = step;
+    const { runName, label, earlier } = step;
     const { env } = this.#cluster;
-    const label = path.join("/");
     // An earlier attempt has finished, so there is nothing to follow.
     const options = earlier ? { ...this.#options, follow: false } : { ...this.#options, retryOpen: true };
     const color = colors[this.#shown++ % colors.length] ?? "cyan";

@@ -3,6 +3,7 @@ import { type JobTimes, queuedMsOf, runningMsOf, shownPhase } from "#api/job-tim
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isTerminal } from "#api/runs.ts";
+import { shownStepName } from "#api/step-title.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { printable } from "#sdk/text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
@@ -82,9 +83,14 @@ function* workflowFacts(
     for (const step of job.steps ?? []) {
       for (const inner of step.steps ?? []) {
         if (inner.phase === "Waiting") continue;
-        yield fact(`${key}/${step.name}/${inner.name}`, label([...path, step.name, inner.name]), shown(inner));
+        yield fact(
+          `${key}/${step.name}/${inner.name}`,
+          label([...path, step.name, shownStepName(inner)]),
+          shown(inner),
+        );
       }
-      if (step.phase !== "Waiting") yield fact(`${key}/${step.name}`, label([...path, step.name]), shown(step));
+      if (step.phase !== "Waiting")
+        yield fact(`${key}/${step.name}`, label([...path, shownStepName(step)]), shown(step));
     }
     const child = usedBy(job, used, path.length);
     if (child !== undefined) yield* workflowFacts(child, used, path, label);

@@ -6,7 +6,7 @@ import type { Cancel } from "#kube/ports.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { type Executions, ExecutionsWatch } from "#sdk/cluster/executions.ts";
 import type { Display } from "./display.ts";
-import { labelOf } from "./label.ts";
+import { labelOf, workflowRunsOf } from "./label.ts";
 import { recordText } from "./log-line.ts";
 import { Tails } from "./tails.ts";
 import { isMany, type View } from "./view.ts";
@@ -43,11 +43,13 @@ export async function watchExecutions(created: Executions, follow: boolean, deps
   let cancelRefresh: Cancel | undefined;
 
   const view = (waits: View["waits"] = []): View => ({ ...watch.awaited(), used: watch.used(), waits });
+  let known = workflowRunsOf(view());
 
   function refresh(): void {
     cancelRefresh?.();
+    known = workflowRunsOf(view());
     const { long, nextMs } = waitTracker.update(watch.runs(), clock.monotonic());
-    display.update(view(waitsOf(long, watch.runtimes(), many, watch.used())));
+    display.update(view(waitsOf(long, watch.runtimes(), many, known)));
     if (watch.isOver) over.resolve();
     else if (nextMs !== undefined) cancelRefresh = clock.after(nextMs, refresh);
   }
@@ -63,15 +65,14 @@ export async function watchExecutions(created: Executions, follow: boolean, deps
       tails.take(record);
       if (!follow) return;
       const run = watch.seenRuns.get(record.run);
-      const label = run === undefined ? record.run : labelOf(run, many, watch.used());
+      const label = run === undefined ? record.run : labelOf(run, many, known);
       display.log({ label, stream: record.stream, text: recordText(record) });
     },
     unfinished() {
       const active = [...watch.runs()].filter(({ status }) => !isTerminal(status?.phase));
-      const used = watch.used();
-      const waits = waitsOf(active, watch.runtimes(), many, used);
+      const waits = waitsOf(active, watch.runtimes(), many, known);
       const steps = active.map((run) => {
-        const label = labelOf(run, many, used);
+        const label = labelOf(run, many, known);
         const wait = waits.find((one) => one.label === label);
         return `${label} (${wait === undefined ? (run.status?.phase ?? "Pending") : `${wait.reason}: ${wait.text}`})`;
       });

@@ -7,6 +7,7 @@ import { workflowFailureLines } from "./failures.ts";
 const failure: Failure = {
   jobs: ["ci"],
   steps: ["test"],
+  titles: ["test"],
   matrix: undefined,
   reason: "ExitNonZero",
   message: "exit code 1",

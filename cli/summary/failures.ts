@@ -47,9 +47,9 @@ export function failureLines(
  * @param tails the output of the failed steps, by the names of their Runs
  */
 export function workflowFailureLines(failure: Failure, tails: Output): string[] {
-  const { jobs, steps, matrix, message, log: { runName = "" } = {} } = failure;
+  const { jobs, titles, matrix, message, log: { runName = "" } = {} } = failure;
   const values = matrixValues(matrix);
-  const label = `${[...jobs, ...steps].join("/")}${values && ` (${values})`}`;
+  const label = `${[...jobs, ...titles].join("/")}${values && ` (${values})`}`;
   const report = tails.report(runName);
   const causes = causesOf(failure, report);
   const tail = hasErrors(report) ? [] : tails.of(runName);

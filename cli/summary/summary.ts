@@ -4,6 +4,7 @@ import { paint } from "#sdk/text.ts";
 import { renderRun, renderTree } from "#sdk/workflows/tree.ts";
 import { noneUsed, usedBy } from "#sdk/workflows/used-runs.ts";
 import type { OrderOf } from "../progress/frame.ts";
+import { workflowRunsOf } from "../progress/label.ts";
 import type { Tails } from "../progress/tails.ts";
 import { isMany, type View } from "../progress/view.ts";
 import { failureLines } from "./failures.ts";
@@ -26,7 +27,7 @@ export function summaryLines(
 ): string[] {
   const { orderOf, ...shown } = options;
   const { now, color } = shown;
-  const failures = failureLines(runs, tails, isMany(view), view.used, continuedRuns(view));
+  const failures = failureLines(runs, tails, isMany(view), workflowRunsOf(view), continuedRuns(view));
   return [
     ...view.workflowRuns.flatMap((run) => {
       const order = orderOf(run.metadata.name);

@@ -2,7 +2,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { persistentWorkspaces, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { actions, persistentWorkspaces, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
@@ -74,6 +74,23 @@ test("get shows the inputs and the approvers that the run has saved, and a comma
   const [, reject = ""] = /To reject it, run:\n +krt (.*)\n/.exec(out) ?? [];
   expect((await krt(reject)).code).toBe(0);
   expect(await krt("workflow watch gated")).toMatchObject({ code: 1, out: expect.stringMatching(/rejected/i) });
+});
+
+test("a step without a name is displayed with its first line, and keeps its generated name", async () => {
+  const action = { spec: { steps: [{ run: "echo 'in an Action'" }] }, metadata: { name: "greet", namespace } };
+  await cluster.create(actions, action);
+  const line = 'echo "${{ inputs.token }}" >&2; exit 3';
+  const steps = [{ uses: "greet" }, { run: `#!/bin/sh\n\n${line}\ntrue` }, { run: "echo \u001b[2J\u202e never" }];
+  await deploy("unnamed", { inputs: { token: { default: "hunter2" } }, jobs: { a: { "runs-on": "tools", steps } } });
+  const { out } = await krt("workflow run unnamed --name unnamed-1 --follow");
+  expect(out).toContain("\na/greet/echo 'in an Action' Succeeded");
+  expect(out).toContain(`\na/${line} | hunter2\n`);
+  expect(out).toContain(`✖ ${line}  Failed`);
+  expect(out).toContain(`\na/${line} failed: exit code 3`);
+  expect(out).toContain(`\na/echo  [2J\\u202e never Skipped StepFailed: the earlier step "${line}" did not succeed\n`);
+  expect((await krt("workflow logs unnamed-1 --failed")).err).toBe(`a/${line} | hunter2\n`);
+  const { status } = await cluster.client.of(workflowRuns).get({ name: "unnamed-1", namespace });
+  expect(status?.jobs?.a?.steps?.[1]).toMatchObject({ name: "bin-sh", title: line });
 });
 
 test("artifact download without an artifact downloads all of them, and continues after an error", async () => {

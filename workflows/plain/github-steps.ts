@@ -49,7 +49,7 @@ export function githubSteps(job: JobSpec): PlainStep[] {
     const { name, phase } = step;
     if (!("index" in step))
       return { name, github: {}, origin: [], title: phase === "setup" ? "Set up job" : "Complete job" };
-    const { uses, run } = step.form.step;
+    const { id, name: given, uses, run } = step.form.step;
     const written =
       job.steps?.[step.index]?.name ??
       clip(
@@ -61,6 +61,9 @@ export function githubSteps(job: JobSpec): PlainStep[] {
         256,
       );
     const title = phase === "main" ? written : `${phase === "pre" ? "Pre" : "Post"} ${written}`;
-    return { name, github: step.form, origin: ["steps", step.index], title };
+    // The controller evaluates a title with expressions when the step starts.
+    const isFirstLine = run !== undefined && id === undefined && given === undefined && !title.includes("${{");
+    const firstLine = isFirstLine && { firstLine: title.toWellFormed() };
+    return { name, github: step.form, origin: ["steps", step.index], title, ...firstLine };
   });
 }

@@ -16,6 +16,8 @@ export interface PlainStep extends StepSpec {
   readonly origin: readonly PathSegment[];
   /** The name to display, which can contain spaces and expressions. */
   readonly title?: string;
+  /** The start of a script that has no name, which is displayed instead of its generated name. */
+  readonly firstLine?: string;
   /** Set for a built-in action or a service. */
   readonly task?: StepTask;
 }

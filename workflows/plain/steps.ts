@@ -2,7 +2,7 @@ import { identifierPattern, type JobSpec, type StepSpec } from "#api/kinds/job.t
 import { forbidden } from "#api/validation/rule.ts";
 import { builtinInfo } from "../built-in-actions.ts";
 import { type FieldError, under } from "../field-error.ts";
-import { nameSteps } from "../step-names.ts";
+import { firstLines, nameSteps } from "../step-names.ts";
 import { membersOf, minutes } from "../written-values.ts";
 import type { PlainStep } from "./model.ts";
 
@@ -21,7 +21,9 @@ const identifier = new RegExp(identifierPattern);
 export function plainSteps(steps: readonly StepSpec[], around: NormalizeContext): PlainStep[] {
   const given = steps.map(({ id, name = "" }) => id ?? (identifier.test(name) ? name : undefined));
   const names = nameSteps(steps, given);
+  const lines = firstLines(steps);
   const all = steps.map((step, index) => {
+    const firstLine = lines[index] === names[index] ? undefined : lines[index];
     const { shell, ...rest } = (step.run !== undefined && around.defaults) || {};
     const named = {
       ...rest,
@@ -31,6 +33,7 @@ export function plainSteps(steps: readonly StepSpec[], around: NormalizeContext)
       name: names[index] ?? "",
       origin: ["steps", index],
       ...(step.name !== undefined && { title: step.name }),
+      ...(firstLine !== undefined && { title: firstLine, firstLine }),
     };
     return withTask(named, around);
   });

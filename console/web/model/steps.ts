@@ -34,7 +34,7 @@ export function shownSteps(job: JobStatus | undefined, planned: PlannedJob | und
         ...one,
         ...(step.continued && one.phase === "Failed" && { continued: step.continued }),
         path: `${step.name}/${one.name}`,
-        title: one.name,
+        title: one.title ?? one.name,
         chart: "step" as const,
       })),
     ];

@@ -15,6 +15,7 @@ import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { advanceSteps, type NestedStepEffect } from "../step/advance.ts";
+import { withStepTitles } from "../step/titles.ts";
 import { childKinds } from "./child-kinds.ts";
 import type { JobContext } from "./context.ts";
 import { jobWorkflowObservers } from "./observe-call.ts";
@@ -72,5 +73,6 @@ function advanceJobWithSteps(initial: JobContext): JobUpdate {
       return nextEvent(jobMachine, current, jobObservers, context);
     },
   });
-  return { status: changed ? jobStatus(snapshot) : initial.jobStatus, effects: [...stepEffects, ...effects] };
+  const status = changed ? withStepTitles(initial, jobStatus(snapshot)) : initial.jobStatus;
+  return { status, effects: [...stepEffects, ...effects] };
 }

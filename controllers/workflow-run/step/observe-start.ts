@@ -1,4 +1,5 @@
 import { deadlineOf } from "#api/job-times.ts";
+import { quotedStepName } from "#api/step-title.ts";
 import { requestOnceReady } from "#machines/job/cancel.ts";
 import type { StepStartFacts } from "#machines/step/start.ts";
 import { isBad } from "#machines/work/derive.ts";
@@ -28,7 +29,7 @@ export function observeStart(context: StepContext): StepStartFacts {
   return {
     ...ifResult(step.if, result),
     ...(!result.ok && continuedAtStart(context)),
-    ...(failed && { failedStep: failed.name }),
+    ...(failed && { failedStep: quotedStepName(failed) }),
     job: { phase, ...(reason !== undefined && { reason }), message: clip(message, shortMessage) },
     stopping,
     isAboutToEnd: isEnding,

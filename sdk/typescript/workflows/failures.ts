@@ -1,5 +1,6 @@
 /** Finds out why a WorkflowRun failed. The console and `krt` both lead with the result. */
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { shownStepName } from "#api/step-title.ts";
 import { stepMessage } from "#api/workflow-summary.ts";
 import { parseTime } from "#util/time.ts";
 import { errorsIn, type LogReport } from "./log-report.ts";
@@ -11,6 +12,8 @@ export interface Failure {
   readonly jobs: readonly string[];
   /** The name of the step, after the name of the step that uses its Action. Empty if no step is involved. */
   readonly steps: readonly string[];
+  /** The same steps as users see them. */
+  readonly titles: readonly string[];
   /** The values of the matrix instance. */
   readonly matrix: unknown;
   readonly reason: string | undefined;
@@ -56,10 +59,10 @@ function failuresIn(run: WorkflowRun, used: UsedRuns, callers: readonly string[]
 function innermostSteps(
   steps: readonly StepStatus[] = [],
   matches: (step: StepStatus) => boolean,
-): { readonly path: readonly string[]; readonly step: StepStatus }[] {
+): { readonly path: readonly StepStatus[]; readonly step: StepStatus }[] {
   return steps.filter(matches).flatMap((step) => {
-    const inner = innermostSteps(step.steps, matches).map((one) => ({ ...one, path: [step.name, ...one.path] }));
-    return inner.length > 0 ? inner : [{ path: [step.name], step }];
+    const inner = innermostSteps(step.steps, matches).map((one) => ({ ...one, path: [step, ...one.path] }));
+    return inner.length > 0 ? inner : [{ path: [step], step }];
   });
 }
 
@@ -67,12 +70,14 @@ function failure(
   jobs: readonly string[],
   { matrix }: JobStatus,
   cause: Pick<StepStatus, "reason" | "message" | "gate" | "completionTime">,
-  steps: readonly string[],
+  path: readonly StepStatus[],
   { runName, attempt = 1 }: Partial<StepStatus> = {},
 ): Failure {
   const log = runName === undefined ? undefined : { runName, attempt };
   const { reason, completionTime } = cause;
-  return { jobs, steps, matrix, reason, message: stepMessage(cause) ?? "", log, completionTime };
+  const steps = path.map(({ name }) => name);
+  const titles = path.map(shownStepName);
+  return { jobs, steps, titles, matrix, reason, message: stepMessage(cause) ?? "", log, completionTime };
 }
 
 /** A message that explains a failure. It has a line number if it comes from the log. */

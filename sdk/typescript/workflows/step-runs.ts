@@ -2,9 +2,11 @@ import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { shownStepName } from "#api/step-title.ts";
 import { hasEnded, isUnconfirmed } from "#api/workflow-phases.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import { maxLevels } from "#workflows/uses.ts";
+import { printable } from "../text.ts";
 
 /** The known descendants of a WorkflowRun, in any order. */
 export interface Family {
@@ -17,6 +19,8 @@ export interface StepRun {
   readonly runName: string;
   /** The enclosing jobs, the job and the step. A job includes its attempt if it has several. */
   readonly path: readonly string[];
+  /** The path as a terminal displays it, with the step's title instead of its name. */
+  readonly label: string;
   /** The job in the requested WorkflowRun, and its attempt. */
   readonly job: string;
   readonly attempt: number;
@@ -77,6 +81,8 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
   for (const id of jobIds([...order, ...Object.keys(jobs), ...before.map(({ job }) => job)])) {
     const status = jobs[id];
     const current = status === undefined ? undefined : (status.attempt ?? 1);
+    const titled = status?.steps?.filter(({ title }) => title !== undefined);
+    const titles = new Map(titled?.map((step) => [step.name, printable(shownStepName(step))]));
     // After a Retry from the failed step, the current attempt includes Runs of earlier attempts.
     const listed = new Set<string>();
     if (status !== undefined) addCurrent(status, (runName) => listed.add(runName));
@@ -88,8 +94,10 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
       const earlier = walk.earlier || attempt !== current;
       const name = attempt > 1 || attempt !== current ? attemptName(id, attempt) : id;
       const top = walk.top ?? { job: id, attempt };
-      const add = (runName: string, step: string, unconfirmed = false) =>
-        steps.push({ runName, path: [...path, name, step], ...top, earlier, unconfirmed });
+      const add = (runName: string, step: string, unconfirmed = false) => {
+        const label = [...path, name, titles.get(step) ?? step].join("/");
+        steps.push({ runName, path: [...path, name, step], label, ...top, earlier, unconfirmed });
+      };
       const isOf = (child: Child<KubeObject>) =>
         child.job === id && child.attempt === attempt && !listed.has(child.object.metadata.name);
       if (status !== undefined && attempt === current) addCurrent(status, add);

@@ -11,6 +11,7 @@ import type {
   WorkflowRunPhase,
 } from "#api/kinds/workflow-run.ts";
 import type { Condition } from "#api/meta.ts";
+import { shownStepName } from "#api/step-title.ts";
 import { isTrial } from "#api/trials.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { jobCountsOf, stepMessage, waitOf } from "#api/workflow-summary.ts";
@@ -162,7 +163,7 @@ function stepNode(job: JobStatus, step: StepStatus, now: number): TreeNode {
   const { exitCode, gate } = step;
   const phase = shownPhase(job, step);
   return {
-    name: step.name,
+    name: shownStepName(step),
     phase,
     durationMs: phase === "Queued" ? undefined : runningMsOf(step, now),
     remarks: [
