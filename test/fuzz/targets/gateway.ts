@@ -13,6 +13,7 @@ import { type ServeGatewayOptions, serveGateway } from "#gateway/server.ts";
 import { addSessionRoutes } from "#gateway/sessions/routes.ts";
 import { Callers } from "#gateway/tasks/callers.ts";
 import { addTaskRoutes } from "#gateway/tasks/routes.ts";
+import { DeliveryMonitor } from "#gateway/webhooks/monitor.ts";
 import { addWebhookRoute } from "#gateway/webhooks/routes.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
@@ -131,7 +132,9 @@ async function start(change: Partial<ServeGatewayOptions>) {
       addFunctionRoutes(app, { ...deps, router });
       addSessionRoutes(app, { ...deps, sessions: new SessionRelay(client, link), sessionsRequireCreate: true });
       addTaskRoutes(app, deps);
-      addWebhookRoute(app, deps);
+      // No time passes, so a long run would reach the default rate limits.
+      const limits = { deliveriesPerSecond: 1e9, runsPerSecond: 1e9 };
+      addWebhookRoute(app, { ...deps, monitor: new DeliveryMonitor({ clock, logger }), limits });
     },
     ...change,
   });
