@@ -66,11 +66,15 @@ export function createMaintenance(
       // After a failure, delete a single run, in case a batch of very large runs exceeded the statement timeout.
       const limit = isUp ? batchSize : 1;
       const deleted = await deps.archive.expire(finishedBefore, limit, keptUids(), expected);
+      for (const { namespace, name, uid } of deleted) {
+        const reason = `it finished more than ${retentionSeconds}s ago (archive.retention)`;
+        deps.logger.info("deleted from the archive", { kind: "WorkflowRun", key: `${namespace}/${name}`, uid, reason });
+      }
       if (!isUp) onRecovery();
       isUp = true;
       if (!isReindexRequested) controller.enqueue("terms");
       isReindexRequested = true;
-      return after(deleted < limit ? intervalMs : 0, "archive retention");
+      return after(deleted.length < limit ? intervalMs : 0, "archive retention");
     } catch (error) {
       isUp = false;
       return retry(error);

@@ -113,13 +113,13 @@ export interface Archive {
     visit: (record: ArchiveRecord) => void,
     expected?: ArchiveIdentity,
   ): Promise<void>;
-  /** Deletes up to `limit` records of runs that finished before a time, except for `keptUids`, and returns their number. */
+  /** Deletes up to `limit` records of runs that finished before a time, except for `keptUids`, and identifies the deleted runs. */
   expire(
     finishedBefore: number,
     limit: number,
     keptUids: readonly string[],
     expected?: ArchiveIdentity,
-  ): Promise<number>;
+  ): Promise<{ namespace: string; name: string; uid: string }[]>;
   /** Checks a page of records after the cursor, and adds the missing search terms to at most `limit` records of earlier releases. */
   reindex(cursor: ReindexCursor | undefined, limit: number, expected?: ArchiveIdentity): Promise<ReindexResult>;
   /** Lists the UIDs of the namespaces that have had this name and have records. */

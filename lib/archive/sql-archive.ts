@@ -140,7 +140,9 @@ export function sqlArchive(dialect: Dialect, engine: Engine, { locate, preamble 
           .deleteFrom("kruntimes_runs")
           .where("id", "in", oldest)
           .where("finished", "<", finishedBefore);
-        return deleteTerms(db, await expired.returning("id").execute());
+        const deleted = await expired.returning(["id", "namespace", "name", "uid"]).execute();
+        await deleteTerms(db, deleted);
+        return deleted.map(({ namespace, name, uid }) => ({ namespace, name, uid }));
       }),
 
     referencedEntries: (namespace, entries, expected) =>

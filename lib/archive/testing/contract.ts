@@ -115,8 +115,8 @@ export function testArchiveContract(current: () => Archive): void {
     await put("a", { runs: [stepRun("x")] });
     await put("b", { runs: [stepRun("y")], created: 9000 });
     expect([await referenced(), await referenced("other")]).toEqual([["uid-x", "uid-y"], []]);
-    expect(await current().expire(5000, 10, ["uid-a"])).toBe(0);
-    expect(await current().expire(5000, 10, [])).toBe(1);
+    expect(await current().expire(5000, 10, ["uid-a"])).toEqual([]);
+    expect(await current().expire(5000, 10, [])).toMatchObject([{ name: "a", uid: "uid-a" }]);
     expect(await current().delete("other", "uid-b")).toBe(false);
     expect(await referenced()).toEqual(["uid-y"]);
     expect(await current().delete("ns", "uid-b")).toBe(true);
