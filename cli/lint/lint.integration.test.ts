@@ -366,6 +366,7 @@ test.each([
   "on: [@]\njobs: {a: {uses: other}}",
   "env: {A: {valueFrom: {secretKeyRef: {name: a, key: @}}}}\njobs: {a: {uses: other}}",
   "jobs: {a: {runs-on: bash, steps: [{uses: @}]}}",
+  "source: {path: .}\njobs: {a: {runs-on: bash, steps: [{uses: actions/checkout@v4, with: {path: [@]}}]}}",
   "github: {}\njobs: {a: {github: {}, if: @, uses: other}}",
 ])("a map that cannot be converted to a string is an ordinary error in %j", async (spec) => {
   const { code, out } = await lint({ "ci.yaml": object("Workflow", "ci", spec.replace(/@(?!v4)/, "{toString: 1}")) });

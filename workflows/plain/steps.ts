@@ -1,9 +1,10 @@
 import { identifierPattern, type JobSpec, type StepSpec } from "#api/kinds/job.ts";
-import { forbidden } from "#api/validation/rule.ts";
+import { forbidden, invalid } from "#api/validation/rule.ts";
+import { isObject } from "#util/json.ts";
 import { builtinInfo } from "../built-in-actions.ts";
 import { type FieldError, under } from "../field-error.ts";
 import { firstLines, nameSteps } from "../step-names.ts";
-import { membersOf, minutes } from "../written-values.ts";
+import { listed, membersOf, minutes } from "../written-values.ts";
 import type { PlainStep } from "./model.ts";
 
 export interface NormalizeContext {
@@ -64,7 +65,15 @@ function withTask(step: PlainStep, { path, errors, isInJob }: NormalizeContext):
   const { uses = "", with: inputs, ...rest } = step;
   const action = builtinInfo(uses);
   if (action === undefined || !isInJob) return [step];
-  const given = Object.fromEntries(membersOf(inputs).map(([name, value]) => [name, String(value ?? "")]));
+  const given = Object.fromEntries(membersOf(inputs).map(([name, value]) => [name, listed(value).join()]));
+  for (const [name] of membersOf(inputs).filter(([, value]) => [value].flat().some(isObject)))
+    errors.push(
+      invalid(
+        under(path, ...step.origin, "with", name),
+        `an input of ${uses} cannot be a map`,
+        "Use a string, a number or a boolean. To read a Secret, set a variable in the job's env, and use ${{ env.NAME }} here.",
+      ),
+    );
   for (const { input } of action.warnings(given).filter((each) => !tuning.test(each.input)))
     errors.push(
       forbidden(
