@@ -73,7 +73,8 @@ export class AlertRule implements Rule {
     });
   }
 
-  #isDecided({ metadata }: WorkflowRun): boolean {
+  #isDecided({ metadata, spec }: WorkflowRun): boolean {
+    if (spec.shutdown !== undefined) return true;
     return this.#decided.has(metadata.name) || this.#world.deletedByUser.has(metadata.name);
   }
 }
