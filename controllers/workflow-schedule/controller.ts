@@ -8,6 +8,7 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { isIgnoredAfterRestore } from "#api/restored.ts";
 import { isTrial } from "#api/trials.ts";
 import { isHeld } from "#controllers/archive/protection.ts";
+import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { overridesHistoryLimits, type RetentionSettings } from "#controllers/retention/plan.ts";
 import { recordEvent } from "#controllers/status-events.ts";
@@ -21,7 +22,7 @@ import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { localTime, nextTime } from "#workflows/schedule.ts";
 import { type Entry, firstOpenTime, pendingTime, unfinishedRunsSelector } from "#workflows/scheduled-run.ts";
 import { cleanupWaitMs } from "./cleanup-wait.ts";
-import { affectsNextStart, buildRun, type Decision, decide } from "./decide.ts";
+import { affectsNextStart, buildRun, type Decision, decide, wasReplaced } from "./decide.ts";
 import { observeSchedules } from "./observed.ts";
 import { progressStatus, scheduleStatus } from "./status.ts";
 
@@ -144,10 +145,12 @@ export function createWorkflowSchedule(
   }
 
   async function removeRuns(runs: readonly WorkflowRun[]): Promise<void> {
-    for (const { metadata } of runs) {
+    for (const run of runs) {
+      const reason = wasReplaced(run)
+        ? "a later scheduled run has replaced it (concurrencyPolicy: Replace)"
+        : `its schedule keeps fewer runs (${run.status?.phase === "Succeeded" ? "successful" : "failed"}JobsHistoryLimit)`;
       // The version protects a run that has been retried since it was read.
-      const preconditions = { uid: metadata.uid, resourceVersion: metadata.resourceVersion };
-      await orNothing(client.of(workflowRuns).delete(metadata, { preconditions }));
+      await orNothing(deleteObject(deps, workflowRuns, run, { reason, ifUnchanged: true }));
     }
   }
 

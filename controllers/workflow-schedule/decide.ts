@@ -171,7 +171,7 @@ function historyOf(own: readonly WorkflowRun[], phase: string): WorkflowRun[] {
 }
 
 /** A run that finished before it could be stopped is part of the history. */
-const wasReplaced = (run: WorkflowRun): boolean =>
+export const wasReplaced = (run: WorkflowRun): boolean =>
   run.status?.phase === "Failed" && run.status.shutdown !== undefined && replacedAt(run) !== undefined;
 
 const createdAt = ({ metadata }: WorkflowRun): number => parseTime(metadata.creationTimestamp) ?? 0;
