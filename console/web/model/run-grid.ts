@@ -6,6 +6,7 @@ import { matrixValues } from "#sdk/workflows/failures.ts";
 import { stableJson } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import { newestFirst, retriedRuns } from "./list-filters.ts";
+import { valueText } from "./titles.ts";
 
 /** Returns the time for which a run was scheduled, or otherwise its creation time, in milliseconds since the epoch. */
 export const scheduledAt = ({ metadata, spec }: WorkflowRun): number =>
@@ -32,7 +33,7 @@ export interface GridRow {
   readonly key: string;
   /** The name that identifies the job or instance in the whole grid. */
   readonly label: string;
-  /** The name of an instance below its job. */
+  /** The name in the row. For an instance, this consists of its values. */
   readonly title: string;
   /** The cells by column. A run that did not have the job has no cell. */
   readonly cells: ReadonlyMap<number, GridCell>;
@@ -94,7 +95,11 @@ function keyedCells(results: RunResults | undefined, column: number): KeyedCell[
 
 function instanceRow(key: string, cells: readonly KeyedCell[]): GridRow {
   const { id = key, matrix } = cells[0]?.cell ?? {};
-  return { key, label: jobLabel(id, matrix), title: matrixValues(matrix) || id, ...cellsOf(cells), instances: [] };
+  const title =
+    Object.values(matrix ?? {})
+      .map(valueText)
+      .join(", ") || id;
+  return { key, label: jobLabel(id, matrix), title, ...cellsOf(cells), instances: [] };
 }
 
 const cellsOf = (cells: readonly KeyedCell[]): Pick<GridRow, "cells" | "failures"> => ({

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { lookupName } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Permissions } from "#console/protocol.ts";
@@ -155,6 +155,17 @@ function Progress({ runs, onClose }: StageProps) {
     return cancel;
   }, []);
   const isDone = results.length === runs.length;
+  // Closing the dialog early would hide which runs were retried.
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (event.key !== "Escape") return;
+    event.preventDefault();
+    cancel();
+  };
+  useLayoutEffect(() => {
+    if (isDone) return;
+    addEventListener("keydown", onKeyDown);
+    return () => removeEventListener("keydown", onKeyDown);
+  }, [isDone]);
   const counts = [...Map.groupBy(results, ({ outcome }) => outcome)].map(
     ([outcome, all]) => `${outcome}: ${all.length}.`,
   );

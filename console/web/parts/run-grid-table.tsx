@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { isFromArchive, lookupName } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { useGridFocus } from "../browser/grid-focus.ts";
@@ -155,15 +155,14 @@ function JobLink({ run, jobLabel, cell }: JobLinkProps) {
   ]
     .filter(Boolean)
     .join(". ");
-  return (
-    <a
-      class={failsRun(cell) ? "failed" : undefined}
-      href={runPath(namespace, lookupName(run), id, failure?.step)}
-      title={label}
-      aria-label={label}
-      tabIndex={-1}
-    >
-      <PhaseSign phase={phase} silent />
-    </a>
+  const href = runPath(namespace, lookupName(run), id, failure?.step);
+  // One run that changes renders all cells again, so an unchanged cell reuses its elements.
+  return useMemo(
+    () => (
+      <a class={failsRun(cell) ? "failed" : undefined} href={href} title={label} aria-label={label} tabIndex={-1}>
+        <PhaseSign phase={phase} silent />
+      </a>
+    ),
+    [href, label],
   );
 }

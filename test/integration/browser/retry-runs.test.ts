@@ -77,7 +77,7 @@ test("an archived run is not retried again if the filters hide its successful Re
   await page.getByText("Not sent: this run was already retried").waitFor();
 });
 
-test("cancelling keeps the remaining retries from being sent", async () => {
+test("Escape cancels the remaining retries, and the dialog still shows the results", async () => {
   await Promise.all([fail("pair-1", 6), fail("pair-2", 7)]);
   const page = await world.open("/ns/default/workflows/sync");
   const cancelled = Promise.withResolvers<void>();
@@ -88,7 +88,7 @@ test("cancelling keeps the remaining retries from being sent", async () => {
     page.waitForRequest("**/api/actions/**"),
     page.getByRole("button", { name: "Retry 2 runs" }).click(),
   ]);
-  await page.getByRole("button", { name: "Cancel the rest" }).click();
+  await page.getByRole("button", { name: "Cancel the rest" }).press("Escape");
   cancelled.resolve();
   await page.getByText("Retried: 1. Not sent: 1.").waitFor();
   const { items } = await world.cluster.client.of(workflowActions).list({ namespace });

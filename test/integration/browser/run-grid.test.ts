@@ -99,9 +99,9 @@ test("the grid orders runs by scheduled time, and follows a matrix instance by i
   await eventually(() => rowsOf(page)).toEqual([
     "pull 1 failed | Succeeded Failed Succeeded Succeeded",
     "load 2 failed | Succeeded Skipped Failed Failed",
-    "region: asia | - - - Succeeded",
-    "region: us | Succeeded - Succeeded Succeeded",
-    "region: eu 2 failed | Succeeded - Failed Failed",
+    "asia | - - - Succeeded",
+    "us | Succeeded - Succeeded Succeeded",
+    "eu 2 failed | Succeeded - Failed Failed",
     "audit | - Failed - -",
   ]);
   expect(await page.locator(".run-grid thead small").allInnerTexts()).toEqual(["Mar 1", "Mar 2", "Mar 3", "Mar 4"]);
@@ -134,7 +134,7 @@ test("a large run shows its failed instances, can show all instances, and report
     "Show all 200 instances of a | -",
     "b 1 failed | Failed",
     "Show all 200 instances of b | -",
-    "region: r150 1 failed | Failed",
+    "r150 1 failed | Failed",
   ]);
   await page.getByRole("button", { name: "instances of a" }).click();
   await page.getByRole("link", { name: "a (region: r199) in large: Succeeded" }).waitFor();
@@ -170,6 +170,19 @@ test("100 runs take a few requests, and only a run that changes is loaded again"
   await page.locator('[aria-label^="job-0 in live: Succeeded"]').waitFor();
   expect(new Set(loadedRuns())).toEqual(new Set(["live"]));
   expect(sentTo("archive")).toEqual([]);
+});
+
+test("a run stays in the grid after it has left the cluster", async () => {
+  await createWorkflow("leaving", ["only"]);
+  const run = await history.addLive("leaves", of("leaving"), finishedWith({ only: succeeded }));
+  const page = await open("workflows");
+  await Promise.all([page.waitForResponse("**/api/archive?*"), page.getByRole("link", { name: "leaving" }).click()]);
+  await eventually(() => rowsOf(page)).toEqual(["only | Succeeded"]);
+  await history.moveToArchive(run);
+  await page.getByText("This Workflow has no runs.").or(page.getByText("archived")).waitFor();
+  await page.clock.fastForward(10_000);
+  await page.getByRole("link", { name: /^leaves: Succeeded.*archived$/ }).waitFor();
+  expect(await rowsOf(page)).toEqual(["only | Succeeded"]);
 });
 
 test("the grid reports a failed request, and loads the jobs when the server has recovered", async () => {

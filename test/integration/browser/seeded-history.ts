@@ -5,7 +5,6 @@ import { jobResultsOf } from "#api/workflow-summary.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { withExtensions } from "#apiserver/extensions.ts";
 import { createApiServer } from "#apiserver/index.ts";
-import type { Archive } from "#archive/port.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { archiveRecord } from "#archive/testing/records.ts";
 import { type OwnConsole, ownConsole } from "#console/server/own-console.ts";
@@ -24,11 +23,11 @@ export type Jobs = Record<string, JobStatus>;
 
 export interface SeededHistory {
   readonly client: Client;
-  readonly archive: Archive;
   readonly console: OwnConsole;
   /** Stores a run in the cluster. A large run gets pages, as the controller would write them. */
   addLive(name: string, spec: WorkflowRunSpec, status: WorkflowRunStatus): Promise<WorkflowRun>;
   addArchived(name: string, spec: WorkflowRunSpec, status: WorkflowRunStatus): Promise<WorkflowRun>;
+  moveToArchive(run: WorkflowRun): Promise<void>;
 }
 
 export async function startSeededHistory(cleanup: AsyncDisposableStack): Promise<SeededHistory> {
@@ -47,7 +46,6 @@ export async function startSeededHistory(cleanup: AsyncDisposableStack): Promise
   let created = Date.parse("2020-01-01T00:00:00Z");
   return {
     client,
-    archive,
     console: running,
     async addLive(name, spec, status) {
       const run = await client.of(workflowRuns).create({ metadata: { name, namespace }, spec });
@@ -60,6 +58,10 @@ export async function startSeededHistory(cleanup: AsyncDisposableStack): Promise
       const record = archiveRecord(name, { created, metadata: { uid: crypto.randomUUID() }, spec, status });
       await archive.put(scope, record);
       return record.workflowRun;
+    },
+    async moveToArchive(workflowRun) {
+      await archive.put(scope, { ...archiveRecord(workflowRun.metadata.name), workflowRun });
+      await client.of(workflowRuns).delete(workflowRun.metadata);
     },
   };
 }
