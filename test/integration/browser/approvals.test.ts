@@ -34,7 +34,8 @@ async function openRun(name: string, commands: readonly string[]): Promise<Page>
 
 const region = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
 const button = (scope: Page | Locator, name: string) => scope.getByRole("button", { name, exact: true });
-const gate = (suspend: StepSpec["suspend"], needs: string[] = []): JobSpec => job(needs, { name: "ask", suspend });
+const gate = (suspend: NonNullable<StepSpec["suspend"]>, needs: string[] = []): JobSpec =>
+  job(needs, { name: "ask", suspend });
 
 /** Waits until an image is visible, and returns the width that the browser read from its file. */
 async function widthOf(scope: Page | Locator, name: string): Promise<number> {
