@@ -11,7 +11,7 @@ export interface DeliveryLimits {
   readonly runsPerSecond: number;
 }
 
-export const defaultDeliveryLimits: DeliveryLimits = { deliveriesPerSecond: 200, runsPerSecond: 10 };
+const defaultDeliveryLimits: DeliveryLimits = { deliveriesPerSecond: 200, runsPerSecond: 10 };
 
 /** A sender can use the limit of this many seconds at once. */
 const burstSeconds = 10;
