@@ -1,18 +1,16 @@
-import { isFromArchive } from "#api/archive-api.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { readArchivedFamily } from "#kube/archive-client.ts";
-import { controllerRevisions } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
+import { readRunSnapshot } from "#sdk/workflows/run-snapshot.ts";
 import { submittedWorkflow } from "#sdk/workflows/submitted-workflow.ts";
 import { listedJobs } from "#workflows/git/listed-jobs.ts";
 import { buildGraph } from "#workflows/graph.ts";
 import { plainJobs } from "#workflows/plain/jobs.ts";
 import type { PlainStep } from "#workflows/plain/model.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import { readSnapshot, type Snapshot } from "#workflows/snapshot.ts";
+import type { Snapshot } from "#workflows/snapshot.ts";
 import type { PlannedJob, PlannedStep } from "../protocol.ts";
 
 /** Fills in the values that a dialect provides for the title of a job or step. */
@@ -63,7 +61,7 @@ interface Definition {
 
 /** Reads the definition from which {@link plannedJobs} takes the jobs. */
 export async function definitionOf(client: Client, run: WorkflowRun): Promise<Definition> {
-  const snapshot = await snapshotOf(client, run);
+  const snapshot = await readRunSnapshot(client, run);
   const workflow = run.spec.jobs === undefined ? await workflowOf(client, run, snapshot) : undefined;
   const written = run.spec.jobs ?? (workflow ? listedJobs(workflow) : {});
   return { snapshot, workflow, jobs: plainJobs({ jobs: written }) };
@@ -82,7 +80,7 @@ function plannedStep({ name, title, suspend, uses, run, task }: PlainStep): Plan
 /** Returns the inputs of the current attempt of a WorkflowRun, including the defaults if the user can read the Workflow. */
 export async function runInputs(client: Client, namespace: string, name: string): Promise<Record<string, unknown>> {
   const run = await client.of(workflowRuns).get({ namespace, name });
-  const workflow = await workflowOf(client, run, await snapshotOf(client, run));
+  const workflow = await workflowOf(client, run, await readRunSnapshot(client, run));
   const declared = Object.entries((workflow && plainTriggers(workflow).inputs) ?? {});
   // The inputs that override the contexts of a GitHub workflow are only of interest if someone has set them.
   const overrides = workflow?.github?.overrides ?? {};
@@ -94,16 +92,6 @@ export async function runInputs(client: Client, namespace: string, name: string)
 
 const workflowOf = async (client: Client, run: WorkflowRun, snapshot: Snapshot | undefined) =>
   snapshot?.workflow?.spec ?? (await orNothing(submittedWorkflow(client, run))) ?? (await currentWorkflow(client, run));
-
-async function snapshotOf(client: Client, run: WorkflowRun): Promise<Snapshot | undefined> {
-  const name = run.status?.snapshotRef?.name;
-  if (name === undefined) return undefined;
-  const revision = isFromArchive(run)
-    ? (await orNothing(readArchivedFamily(client, run.metadata)))?.snapshot
-    : await orNothing(client.of(controllerRevisions).get({ name, namespace: run.metadata.namespace }));
-  const read = revision && readSnapshot(revision, run);
-  return read?.ok ? read.snapshot : undefined;
-}
 
 async function currentWorkflow(client: Client, run: WorkflowRun, name = run.spec.workflowRef?.name) {
   if (name === undefined) return undefined;

@@ -152,7 +152,7 @@ test("the last line of a log stays in view when the log shrinks, and the statech
   );
   await world.cluster.workflowFinished("red");
   const page = await open("workflowruns/red");
-  await region(page, "Failures").getByText("wrong total").click();
+  await region(page, "Failures").getByText("wrong total", { exact: true }).click();
   const edges = async (selector: string) => {
     const {
       x = Number.NaN,
