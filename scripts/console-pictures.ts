@@ -119,5 +119,6 @@ await page.evaluate(`for (const part of document.querySelectorAll(".run-body, .f
 await picture(page, "statechart");
 await visit("workflows/release");
 await page.getByRole("button", { name: "Run release" }).waitFor();
+await page.locator(".run-grid td a").first().waitFor();
 await picture(page, "start");
 await world.stop();
