@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { KubeObject } from "#api/meta.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { sourcesOf } from "#test/support/sources.ts";
 import { DeletionTracker } from "./deletions.ts";
 
 const object = { metadata: { name: "a", uid: "uid" } } as KubeObject;
@@ -43,4 +44,10 @@ test("a deletion that is repeated before the watch reports it is logged once", a
   await remove();
   await remove();
   expect(lines).toBe(1);
+});
+
+test("the controllers delete objects only through the function that logs the reason", async () => {
+  const deletion = /\.delete\([^;]*\bpreconditions\b|\.of\(\w+\)\.delete\(|[cC]lient\.delete\(/;
+  const files = [...(await sourcesOf("controllers"))].filter(([, text]) => deletion.test(text)).map(([file]) => file);
+  expect(files).toEqual([expect.stringContaining("decision-log/deletions.ts")]);
 });

@@ -1,5 +1,7 @@
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { functions, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import type { Archive } from "#archive/port.ts";
+import { sqliteArchive } from "#archive/sqlite.ts";
 import { type ControllerSettings, createControllers } from "#controllers/index.ts";
 import { memoryLogger } from "#kube/testing/memory-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
@@ -21,13 +23,13 @@ beforeEach(async () => {
 });
 
 /** Starts or restarts all controllers, with an empty log. */
-async function start(settings: Partial<ControllerSettings> = {}): Promise<void> {
+async function start(settings: Partial<ControllerSettings> = {}, archive?: Archive): Promise<void> {
   life?.abort();
   life = new AbortController();
   logger = memoryLogger();
   const { client, clock } = world.plane;
   const controllers = createControllers(
-    { client, clock, logger, random: seededRandom(1) },
+    { client, clock, logger, archive, random: seededRandom(1) },
     {
       pool: { image: "x", clusterUid: "c" },
       workflow: { workspaceTtlSeconds: 10 },
@@ -147,6 +149,28 @@ test.each([
     { to: "Cancelled" },
     { message: "deleted", reason: expect.stringContaining(setting) },
   ]);
+});
+
+test("the archive's retentions are logged when a run leaves the cluster and the archive", async () => {
+  const archive = sqliteArchive(":memory:");
+  onTestFinished(() => archive.close());
+  await start({ archive: { clusterRetentionSeconds: 10, retentionSeconds: 40 } }, archive);
+  await world.run("sales", { report: job(["parse"]) });
+  await world.finish("sales", "report", "parse");
+  await world.plane.elapse(90_000);
+  expect(linesOf("WorkflowRun").slice(-2)).toMatchObject([
+    { message: "deleted", reason: expect.stringContaining("archive.clusterRetention") },
+    { message: "deleted from the archive", key: "default/sales", reason: expect.stringContaining("archive.retention") },
+  ]);
+});
+
+test("a schedule names the history limit that deleted a run", async () => {
+  await start();
+  const schedule = [{ cron: "* * * * *", failedJobsHistoryLimit: 0 }];
+  const spec = { on: { schedule }, jobs: { report: job(["parse"], { if: "fromJSON(run.name)" }) } };
+  await world.plane.create(workflows, { metadata: { name: "sales", namespace }, spec });
+  await world.plane.elapse(5 * 60_000);
+  expect(deletionsOf("WorkflowRun")[0]).toMatchObject({ reason: expect.stringContaining("failedJobsHistoryLimit") });
 });
 
 test("a pool logs its size, and each change to its ReplicaSets", async () => {
