@@ -4,7 +4,7 @@ import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { createRelease, leaveCluster, runRelease } from "#test/support/archived-runs.ts";
 import { ConsoleWorld } from "./world.ts";
 
-test("runs that have left the cluster keep their links, and appear in searches and in the plot", async () => {
+test("runs that have left the cluster keep their links, and appear in searches and in the grid", async () => {
   await using cleanup = new AsyncDisposableStack();
   const world = cleanup.adopt(await ConsoleWorld.start({ storage: "sqlite" }), (started) => started.stop());
   const { cluster } = world;
@@ -30,7 +30,7 @@ test("runs that have left the cluster keep their links, and appear in searches a
   await shows("1 of 1");
   await visit("workflows/release");
   await page.getByText("1 of 2 succeeded").waitFor();
-  await page.getByRole("link", { name: /nightly: Failed after/ }).click();
+  await page.getByRole("link", { name: /^nightly: Failed after/ }).click();
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByText("build/app.txt").click()]);
   expect(await readFile(await download.path(), "utf8")).toBe("built for production\n");
 
