@@ -164,7 +164,7 @@ test.each([
     if (text.includes("To approve it")) interrupt.abort();
   };
   await backfill(plane, "--from 2030-03-30", {
-    out: { ...fakeEnvironment().out, write },
+    out: Object.assign(fakeEnvironment().out, { write }),
     interrupted: interrupt.signal,
   });
   expect(text).toContain(`${gate} is waiting for approval`);
