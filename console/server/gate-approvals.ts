@@ -1,9 +1,8 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { workflowRuns } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 import { userInfoOf } from "#sdk/cluster/user.ts";
+import { topLevelRun } from "#sdk/workflows/submitted-workflow.ts";
 import { authorsOf, whyNotApprover } from "#workflows/approvers.ts";
-import { maxLevels } from "#workflows/uses.ts";
 import type { GateApproval } from "../protocol.ts";
 import { definitionOf } from "./planned-jobs.ts";
 
@@ -29,12 +28,4 @@ export async function gateApprovals(client: Client, run: WorkflowRun): Promise<G
       return [{ job, step, approvers, ...(denial && { denial }) }];
     });
   });
-}
-
-/** The limit on the levels also ends a cycle of owner references, which users can write. */
-async function topLevelRun(client: Client, run: WorkflowRun, level = 1): Promise<WorkflowRun> {
-  const { namespace, ownerReferences = [] } = run.metadata;
-  const caller = ownerReferences.find(({ kind, controller }) => controller === true && kind === workflowRuns.kind);
-  if (caller === undefined || level === maxLevels) return run;
-  return topLevelRun(client, await client.of(workflowRuns).get({ namespace, name: caller.name }), level + 1);
 }
