@@ -79,13 +79,14 @@ function RunHeader({ run, heading, longestMs }: RunHeaderProps) {
   ]
     .filter(Boolean)
     .join(", ");
+  // Users of voice control say the visible heading, so the accessible name must contain it.
   return (
     <th scope="col">
       <a
         class={lookOf(outcome)}
         href={runPath(namespace, lookupName(run))}
         title={label}
-        aria-label={label}
+        aria-label={`${label}, ${heading}`}
         tabIndex={-1}
       >
         <small>{heading}</small>

@@ -181,7 +181,7 @@ test("a run stays in the grid after it has left the cluster", async () => {
   await history.moveToArchive(run);
   await page.getByText("This Workflow has no runs.").or(page.getByText("archived")).waitFor();
   await page.clock.fastForward(10_000);
-  await page.getByRole("link", { name: /^leaves: Succeeded.*archived$/ }).waitFor();
+  await page.getByRole("link", { name: /^leaves: Succeeded.*archived/ }).waitFor();
   expect(await rowsOf(page)).toEqual(["only | Succeeded"]);
 });
 
