@@ -18,7 +18,7 @@ async function hintOf(output: string, { workingDir = ".", artifact = "other", co
   const steps = [{ name: "s", phase: "Failed" as const, reason: "ExitNonZero", message: "exit code 1", runName: "s" }];
   const run = aWorkflowRun("ci", { a: { phase: "Failed", steps }, b: { phase: "Failed", steps } }, "Failed");
   const spec = { runtime: "bash", mode: { task: { workingDir } }, artifactInputs: [{ path: artifact }] };
-  const hints = await stepHints({ ...run, status: { ...run.status, commit } }, failuresOf(run, noneUsed), {
+  const hints = await stepHints({ ...run, status: { phase: "Failed", commit } }, failuresOf(run, noneUsed), {
     outputOf: () => output.split("\n"),
     findRun: async () => ({ ...aRun("s", { phase: "Failed" }), spec }) as Run,
     manifestPaths: [`${folder}/flow/ci.yaml`, "-"],

@@ -5,7 +5,6 @@ import { printable } from "#sdk/text.ts";
 import { failuresOf, hasFailed } from "#sdk/workflows/failures.ts";
 import type { WholeRun } from "#sdk/workflows/watch-run.ts";
 import { listOf } from "#workflows/field-error.ts";
-import { stepHints } from "../advice/step-hints.ts";
 import { batchOfFailure, readErrorLines } from "../batches/errors.ts";
 import { workflowFailureLines } from "../summary/failures.ts";
 import type { ClusterContext } from "./context.ts";
@@ -27,6 +26,7 @@ export async function readFailureLines({ run, used }: WholeRun, cluster: Cluster
   const tails = await readFailureLogs(first, cluster);
   const itemLines = await Promise.all(ofItems);
   const { client, namespace, env, manifestPaths = [] } = cluster;
+  const { stepHints } = await import("../advice/step-hints.ts");
   const hints = await stepHints(run, first, {
     outputOf: (name) => tails.of(name),
     findRun: (name) =>
