@@ -22,6 +22,9 @@ export interface ReceiverDeps extends Pick<KubeDeps, "client" | "clock" | "logge
   readonly deliveryMonitor?: DeliveryMonitor;
 }
 
+const connections = 512;
+const tooManyConnections = `the receiver has ${connections} open connections; send fewer deliveries at once, or raise the Helm value receiver.replicas`;
+
 export function serveReceiver(
   deps: ReceiverDeps,
   address: Pick<BufferingServerOptions, "port" | "host" | "tls">,
@@ -32,6 +35,8 @@ export function serveReceiver(
     ...address,
     logger,
     routes(server) {
+      // The connection is closed before its request is read, so the Workflow is unknown.
+      server.server.on("drop", () => monitor.rejected("unknown", 429, new Error(tooManyConnections)));
       addRoute(server, healthRoute, (_, reply) => reply.send("ok\n"));
       addDeliveryRoute(server, { monitor }, (request) => {
         const { params, raw } = request;
@@ -46,7 +51,7 @@ export function serveReceiver(
     notFound: "no route matches; use POST /v1/namespaces/NAMESPACE/workflows/NAME/webhook",
     sendFailure: failureSender("the receiver", defaultLimits, logger),
     maxBodyBytes: defaultLimits.bodyBytes,
-    connections: 512,
+    connections,
     // The part for small bodies is enough for all connections, so unsigned uploads that never finish cannot use it up.
     bodyBudgetBytes: 128 * defaultLimits.bodyBytes,
   });
