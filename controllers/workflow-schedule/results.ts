@@ -8,14 +8,28 @@ import { nextTime } from "#workflows/schedule.ts";
 import { belongsTo, type Entry, type EntryStatus } from "#workflows/scheduled-run.ts";
 
 /** Returns the entry's status with the last success and the last failure of its own runs. */
-export function withEntryResults({ status, workflow }: Entry, runs: readonly WorkflowRun[]): EntryStatus {
+export function withEntryResults(entry: Entry, runs: readonly WorkflowRun[]): EntryStatus {
+  const { status, workflow } = entry;
   let updated = status;
   for (const run of runs.filter((each) => belongsTo(status, each))) {
     const { lastRun: _, ...times } = resultsOf(run) ?? {};
+    if (mayHaveRecovered(entry, times.lastFailureTime)) continue;
     // Earlier runs belong to a deleted Workflow that had the same name.
     updated = withResults(updated, times, workflow.metadata.creationTimestamp);
   }
   return updated;
+}
+
+/**
+ * Whether a deleted run may have succeeded after this failure. Up to release 0.3.0, only the Workflow recorded its successes, so an
+ * old failure would raise a false alert after an upgrade.
+ */
+function mayHaveRecovered({ spec, status, workflow }: Entry, failureTime: string | undefined): boolean {
+  if (spec.successfulJobsHistoryLimit !== 0 || status.lastSuccessTime !== undefined) return false;
+  const failedAt = parseTime(failureTime) ?? Number.POSITIVE_INFINITY;
+  const lastStart = parseTime(status.lastScheduleTime) ?? 0;
+  const lastSuccess = parseTime(workflow.status?.lastSuccessTime) ?? 0;
+  return failedAt < Math.min(lastStart, lastSuccess);
 }
 
 /** Whether deleting the run would lose a success or a failure of the entry. */

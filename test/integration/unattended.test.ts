@@ -177,6 +177,25 @@ describe("the results of a schedule entry", () => {
     expect(plane.metric("workflow_failing")).toEqual([0]);
   });
 
+  test("an upgrade does not report an old failure of an entry that keeps no successful runs", async () => {
+    const plane = await UnattendedPlane.open();
+    const schedule = [{ cron: "1,3 0 * * *", successfulJobsHistoryLimit: 0 }];
+    await plane.define({ on: { schedule }, timeout: "1s" });
+    await plane.wait(70);
+    await plane.client.of(workflows).patch(named("nightly"), { spec: { timeout: null } });
+    await plane.wait(220);
+    plane.stopControllers();
+    // Release 0.3.0 did not record the results of entries.
+    const workflow = await plane.client.of(workflows).get(named("nightly"));
+    const recorded = workflow.status?.schedules ?? [];
+    const schedules = recorded.map(({ lastSuccessTime: _success, lastFailureTime: _failure, ...entry }) => entry);
+    await plane.client.of(workflows).update({ ...workflow, status: { ...workflow.status, schedules } }, "status");
+    await plane.startAll();
+    await plane.wait(5);
+    expect(await plane.runs()).toMatchObject([{ status: { phase: "Failed" } }]);
+    expect(plane.metric("workflow_failing")).toEqual([0]);
+  });
+
   test.each(["Stop", "Terminate", "Suspend"])(
     "%s ends the stall of a hung run, and is not a failure",
     async (action) => {
