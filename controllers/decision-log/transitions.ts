@@ -6,7 +6,9 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
+import { replacedAt } from "#api/replaced-run.ts";
 import { scalingOfPool } from "#controllers/runtime-pool/events.ts";
+import { whySuperseded } from "#controllers/workflow-run/concurrency/memberships.ts";
 import { isBad } from "#machines/work/derive.ts";
 import { firstBad } from "#machines/workflow-run/status.ts";
 import { formatDuration } from "#util/duration.ts";
@@ -60,9 +62,17 @@ export function workflowRunEntries(old: WorkflowRun, next: WorkflowRun): LogEntr
     jobEntries(id, old.status?.jobs?.[id], job),
   );
   const ofRun = phaseEntries(old, next).map((entry) =>
-    phase === "Failed" ? withFields(entry, failedJob(jobs)) : entry,
+    withFields(entry, { ...stopCause(old, next), ...(phase === "Failed" && failedJob(jobs)) }),
   );
   return phase === "Running" ? [...ofRun, ...ofJobs] : [...ofJobs, ...ofRun];
+}
+
+/** No WorkflowAction explains these stops. The name of a group is omitted, because it can contain inputs. */
+function stopCause(old: WorkflowRun, next: WorkflowRun): LogFields {
+  if (next.status?.reason !== "Stopped" || old.status?.reason === "Stopped") return {};
+  if (replacedAt(next) !== undefined) return { stoppedBy: "its schedule" };
+  const membership = next.status.concurrency?.find(({ job }) => job === undefined);
+  return whySuperseded(membership) === undefined ? {} : { stoppedBy: "its concurrency group" };
 }
 
 function failedJob(jobs: Readonly<Record<string, JobStatus>>): LogFields {

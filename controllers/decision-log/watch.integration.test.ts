@@ -110,6 +110,17 @@ test("an automatic retry of a job is logged with the reason of the failed attemp
   expect(linesOf("WorkflowRun").at(-1)).toMatchObject({ job: "report", attempt: 2, previousReason: "StepFailed" });
 });
 
+test.each([
+  ["its schedule", { concurrencyPolicy: "Replace" }, {}],
+  ["its concurrency group", {}, { concurrency: { group: "sales", "cancel-in-progress": true } }],
+])("the log reports that a run was stopped by %s", async (stoppedBy, entry, settings) => {
+  await start();
+  const spec = { on: { schedule: [{ cron: "* * * * *", ...entry }] }, jobs: { report: job(["parse"]) }, ...settings };
+  await world.plane.create(workflows, { metadata: { name: "sales", namespace }, spec });
+  await world.plane.elapse(150_000);
+  expect(linesOf("WorkflowRun")).toContainEqual(expect.objectContaining({ reason: "Stopped", stoppedBy }));
+});
+
 test("no level has inputs, outputs, a program's output, or a user's comment", async () => {
   await start();
   const input = "${{ inputs.password }}";
