@@ -13,3 +13,12 @@ test.each([
   const [matrix] = jobTree(run, { called: new Map(), stepRuns: [], plans, inputs: {} });
   expect(matrix?.children.map((instance) => instance.title)).toEqual([expected]);
 });
+
+test("the title of an Action's step is not filled in with the inputs of the Workflow", () => {
+  const title = "deploy ${{ inputs.target }}";
+  const steps = [{ name: "use", phase: "Running", steps: [{ name: "deploy", title, phase: "Running" }] }];
+  const status = { phase: "Running", jobs: { a: { phase: "Running", steps } } };
+  const run = { metadata: { name: "r" }, spec: { inputs: { target: "prod" } }, status } as unknown as WorkflowRun;
+  const [job] = jobTree(run, { called: new Map(), stepRuns: [], plans: new Map(), inputs: { target: "prod" } });
+  expect(job?.steps.map((step) => step.title)).toEqual(["use", title]);
+});

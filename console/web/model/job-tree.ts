@@ -114,8 +114,11 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
   const steps = isPinned
     ? stepsOfRuns(family.stepRuns?.filter(isOfAttempt) ?? [], planned)
     : shownSteps(status, planned);
-  // The values in an evaluated title are data, even if they look like expressions.
-  const isEvaluated = (step: ShownStep) => status.steps?.some((one) => one.name === step.path && one.title);
+  // The values in an evaluated title are data, even if they look like expressions. In an Action, `inputs` are the Action's inputs.
+  const hasStoredTitle = ({ path: stepPath }: ShownStep) =>
+    status.steps?.some(({ name: outer, title: stored, steps: inner = [] }) =>
+      outer === stepPath ? stored : inner.some((one) => `${outer}/${one.name}` === stepPath && one.title),
+    );
   return {
     ...position,
     id,
@@ -128,7 +131,7 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
     needs: planned?.needs,
     outputs: planned?.outputs ?? [],
     steps:
-      kind === "steps" ? steps.map((step) => (isEvaluated(step) ? step : { ...step, title: fill(step.title) })) : [],
+      kind === "steps" ? steps.map((step) => (hasStoredTitle(step) ? step : { ...step, title: fill(step.title) })) : [],
     children:
       called === undefined ? failuresFirst(instances) : jobsIn({ ...scope, owner: called, caller: position, until }),
   };
