@@ -2,6 +2,7 @@
 import { archivedWorkflowRuns, archiveSelector } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { isTrial } from "#api/trials.ts";
 import { createSummaryClient, listAll } from "#kube/client.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
@@ -42,7 +43,8 @@ export async function findLatestRun(
       exitCode: exitCodes.refused,
     });
   }
-  env.err.write(`krt: ${alias} is WorkflowRun ${run.metadata.name}\n`);
+  // A user who expects a run of the deployed Workflow must notice that the results come from someone's draft.
+  env.err.write(`krt: ${alias} is WorkflowRun ${run.metadata.name}${isTrial(run) ? ", which is a trial" : ""}\n`);
   return { run, isInCluster: isLive(run) };
 }
 

@@ -51,6 +51,10 @@ test("WORKFLOW@latest names the latest run, and retry --follow shows only the ne
     expect((await krt("workflow retry ci@latest --follow", flag)).code, flag).toBe(2);
 
   expect((await krt("workflow delete ci@latest")).out).toBe("WorkflowRun a-second deleted\n");
+
+  const spec = { workflowRef: { name: "ci" }, trial: { workflows: { ci: { jobs: { a: job("true") } } } } };
+  await cluster.create(workflowRuns, { metadata: { name: "draft", namespace }, spec });
+  expect((await krt("get ci@latest -o name")).err).toBe("krt: ci@latest is WorkflowRun draft, which is a trial\n");
 });
 
 test("get shows the inputs and the approvers that the run has saved, and a command that rejects a gate", async () => {
