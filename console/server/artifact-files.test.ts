@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { gzipSync } from "node:zlib";
-import { Header, type HeaderData } from "tar";
+import { gzipSync, zstdCompressSync } from "node:zlib";
+import { Header, type HeaderData, Pax } from "tar";
 import { expect, test } from "vitest";
 import { maxListedFiles, maxUnpackedBytes } from "../previews.ts";
 import { fileIn, listFiles } from "./artifact-files.ts";
@@ -41,4 +41,24 @@ test("an archive that unpacks to too much is rejected", async () => {
 
 test("a damaged archive is rejected", async () => {
   await expect(listFiles("out", archive(Buffer.alloc(512, "x")))).rejects.toThrow("artifact out is damaged");
+});
+
+test.each([
+  ["gzip", gzipSync],
+  ["zstd", zstdCompressSync],
+])("a second layer of %s, which the size limit would not cover, is not unpacked", async (_, compress) => {
+  const inner = compress(entry("a", "a"));
+  await expect(listFiles("out", archive(inner))).rejects.toThrow("artifact out is damaged");
+});
+
+test("data after the end of an archive is not read", async () => {
+  const mebibyte = gzipSync(Buffer.alloc(2 ** 20));
+  const padded = Readable.from([gzipSync(entry("a", "a")), ...Array(maxUnpackedBytes / 2 ** 20).fill(mebibyte)]);
+  expect((await listFiles("out", padded)).files).toEqual([{ path: "a", sizeBytes: 1 }]);
+});
+
+test("a listing has long paths, but no path that a file system would reject", async () => {
+  const named = (length: number) => [new Pax({ path: "x".repeat(length) }).encode(), entry("short")];
+  const { files } = await listFiles("out", archive(...named(4096), ...named(500_000)));
+  expect(files.map(({ path }) => path.length)).toEqual([4096, "short".length]);
 });
