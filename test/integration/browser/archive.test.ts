@@ -33,6 +33,9 @@ test("runs that have left the cluster keep their links, and appear in searches a
   await page.getByRole("link", { name: /^nightly: Failed after/ }).click();
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByText("build/app.txt").click()]);
   expect(await readFile(await download.path(), "utf8")).toBe("built for production\n");
+  // A later run has the same name, and its artifact was built for staging.
+  await page.getByRole("button", { name: "Preview build/app.txt", exact: true }).click();
+  await page.getByRole("region", { name: "Artifacts", exact: true }).getByText("built for production").waitFor();
 
   await page.getByRole("button", { name: "Retry", exact: true }).click();
   await page.getByRole("dialog").getByText("will run again (deploy").waitFor();
