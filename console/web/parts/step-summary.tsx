@@ -23,15 +23,17 @@ interface Props {
 export function StepSummary({ job, step, text }: Props) {
   const { namespace = "" } = job.owner.metadata;
   const { runName = "" } = step;
-  // A job lists only the artifacts of the steps that succeeded in its latest attempt.
-  const needsRun = (step.phase !== "Succeeded" || job.status !== job.latest) && /!\[|<img/i.test(text);
+  // A job lists only the artifacts of the steps that succeeded in its latest attempt, and a later step can replace them.
+  const needsRun = /!\[|<img/i.test(text);
   const runPath = pathTo("run-artifacts", namespace, runName);
   const ofRun = useFetched<ArtifactRef[]>(needsRun ? [runPath] : []).get(runPath);
+  const ofJob = artifactsOfJob(job);
+  const isListed = ({ name, digest }: ArtifactRef) =>
+    ofJob.some(({ ref }) => ref.name === name && ref.digest === digest);
+  const unlisted = (ofRun?.value ?? []).filter((ref) => !isListed(ref));
   const artifacts = [
-    ...(ofRun?.value ?? []).map(
-      (ref): ArtifactSource => ({ resource: "runs", namespace, name: runName, path: ref.name, ref }),
-    ),
-    ...artifactsOfJob(job),
+    ...unlisted.map((ref): ArtifactSource => ({ resource: "runs", namespace, name: runName, path: ref.name, ref })),
+    ...ofJob,
   ];
   const image = ({ path, alt }: ArtifactImageNode, index: number) => {
     if (needsRun && ofRun === undefined) return alt;

@@ -118,6 +118,21 @@ test("the summary of a failed step shows the step's images", async () => {
   expect(await widthOf(await open("workflowruns/failed"), "Screen")).toBe(50);
 });
 
+test("a summary keeps its step's image after a later step has stored the same name", async () => {
+  const draw = (name: string, width: number) => ({
+    name,
+    run: [store("plot.png", png(width, 10)), summarize(`![${name}](plot.png)`)].join("\n"),
+  });
+  await world.cluster.create(
+    workflowRuns,
+    workflowRun("redrawn", { fit: job([], draw("before", 40), draw("after", 60)) }),
+  );
+  await world.cluster.workflowFinished("redrawn");
+  const page = await open("workflowruns/redrawn?view=overview");
+  expect(await widthOf(page, "before")).toBe(40);
+  expect(await widthOf(page, "after")).toBe(60);
+});
+
 test("HTML and SVG artifacts cannot run scripts or load other addresses", async () => {
   let connections = 0;
   const outside = createServer((_, response) => response.end()).listen(0, "127.0.0.1");
