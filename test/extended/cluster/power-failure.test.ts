@@ -21,7 +21,7 @@ const attemptTimeoutMs = 20_000;
 
 const jobs = {
   // This Runtime has only one Pod.
-  single: { "runs-on": "node", steps: [{ run: 'console.log("written")' }] },
+  single: { "runs-on": "node", steps: [{ run: "echo written" }] },
   write: { "runs-on": "bash", steps: [{ run: 'echo written | tee "$KRUNTIME_ARTIFACTS_DIR/file"' }] },
   read: {
     "runs-on": "python",
@@ -108,7 +108,9 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 900_000
   beforeAll(async () => {
     client = adminClient();
     const included = { nodeSelector: { "kubernetes.io/hostname": "node1" } };
-    namespace = await install("power-failure", { runtimes: { artifacts: { included } } });
+    // The test cluster has no image for Node.js.
+    const node = { image: { repository: "kruntimes/bash" }, interpreter: "bash" };
+    namespace = await install("power-failure", { runtimes: { artifacts: { included }, runtimes: { node } } });
   });
   afterAll(() => uninstall());
 
