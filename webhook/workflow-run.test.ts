@@ -156,9 +156,9 @@ test("a Workflow may be created before what it uses, so a missing template is a 
   const spec = parse(
     "{jobs: {a: {runs-on: b, steps: [{name: s, uses: later}]}, b: {uses: gone}, c: {uses: release, with: {version: v1}}}}",
   );
-  expect(await usageWarnings(spec, "n", lookups)).toEqual([
-    'spec.jobs.a.steps[0].uses: there is no Action "later"',
-    'spec.jobs.b.uses: there is no Workflow "gone"',
+  expect(await usageWarnings(spec, "n", lookups)).toMatchObject([
+    { path: "spec.jobs.a.steps[0].uses", message: 'there is no Action "later"' },
+    { path: "spec.jobs.b.uses", message: 'there is no Workflow "gone"' },
   ]);
   expect(await usageWarnings(release, "n", lookups)).toEqual([]);
 });

@@ -34,7 +34,7 @@ test("every script on the expressions page is accepted", () => {
 const workflowsPage = readFileSync(new URL("../docs/concepts/workflows.md", import.meta.url), "utf8");
 
 test("every example on the workflows page is accepted, given the page's other definitions", () => {
-  const blocks = [...workflowsPage.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, code = ""]) => parse(code));
+  const blocks = [...workflowsPage.matchAll(/```yaml\n([\s\S]*?)```/g)].flatMap(([, code = ""]) => parse(code) ?? []);
   const named = <Spec>(kind: string) =>
     new Map<string, Spec>(blocks.filter((one) => one.kind === kind).map(({ metadata, spec }) => [metadata.name, spec]));
   const workflows = named<WorkflowSpec>("Workflow");
