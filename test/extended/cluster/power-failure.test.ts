@@ -32,6 +32,11 @@ const jobs = {
   },
 };
 
+const preference = { matchFields: [{ key: "metadata.name", operator: "In", values: ["node2"] }] };
+const preferNode2 = {
+  nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] },
+};
+
 let client: Client;
 let namespace: string;
 let started = 0;
@@ -109,7 +114,7 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 900_000
     client = adminClient();
     const included = { nodeSelector: { "kubernetes.io/hostname": "node1" } };
     // The test cluster has no image for Node.js.
-    const node = { image: { repository: "kruntimes/bash" }, interpreter: "bash" };
+    const node = { image: { repository: "kruntimes/bash" }, interpreter: "bash", affinity: preferNode2 };
     namespace = await install("power-failure", { runtimes: { artifacts: { included }, runtimes: { node } } });
   });
   afterAll(() => uninstall());
