@@ -65,3 +65,36 @@ test("every later job gets a warning, unless it needs the optional job", () => {
 test("a GitHub workflow gets no warning", () => {
   expect(skippedJobWarnings({ jobs: chain("inputs.mesh", regardless), github: {} })).toEqual([]);
 });
+
+const branches = { extract: job([]), load: job(["extract"]), audit: job(["extract"], "inputs.audit") };
+
+test("a job that joins an optional job with other work gets a warning, and either correction removes it", () => {
+  const joined = (condition?: string) => ({ ...branches, report: job(["load", "audit"], condition) });
+  const intended = "needs.audit.result == 'success'";
+  expect(skippedJobWarnings({ jobs: joined() })).toMatchObject([
+    {
+      path: "spec.jobs.report.needs",
+      message: `this job is skipped whenever job "audit" is skipped; to run it, write if: ${regardless}; if you intend to skip it, write if: ${intended}`,
+    },
+  ]);
+  expect(warned(joined(regardless))).toEqual([]);
+  expect(warned(joined(intended))).toEqual([]);
+});
+
+test.each<[string, Record<string, JobSpec>, string[]]>([
+  ["a chain", { sign: job(["audit"]), report: job(["sign"]) }, []],
+  ["a join of the optional job's dependents", { sign: job(["audit"]), report: job(["audit", "sign"]) }, []],
+  ["a join of jobs with one condition", { load: job([], "inputs.audit"), report: job(["load", "audit"]) }, []],
+  ["a join of alternatives", { load: job([], "!inputs.audit"), report: job(["load", "audit"]) }, ["report"]],
+  ["a join after a chain", { sign: job(["audit"]), report: job(["load", "sign"]) }, ["report"]],
+  ["a chain after a join", { report: job(["load", "audit"]), publish: job(["report"]) }, ["report"]],
+])("in %s, only a job that also needs independent work gets a warning", (_, jobs, expected) => {
+  expect(warned({ ...branches, ...jobs })).toEqual(expected);
+});
+
+test("the advice for an intended skip does not lead to the warning about a join", () => {
+  const jobs = { ...branches, sign: job(["audit"], regardless), report: job(["load", "sign"]) };
+  expect(skippedJobWarnings({ jobs })[0]?.advice).toContain(
+    "add audit to its needs, and write if: needs.audit.result == 'success'",
+  );
+});

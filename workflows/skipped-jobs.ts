@@ -1,6 +1,7 @@
 /**
- * Finds jobs that are skipped although all jobs in their `needs` have succeeded. As on GitHub, `success()` also requires the
- * indirect dependencies, so a skipped job skips everything after a job that runs regardless. The run then succeeds without that work.
+ * Finds jobs that an optional job probably skips by accident. The run then succeeds without their work. As on GitHub, `success()`
+ * requires all direct and indirect dependencies. A skipped job therefore skips a job that joins it with other work, and everything
+ * after a job that runs regardless.
  */
 import type { Expr } from "@actions/expressions";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
@@ -30,12 +31,12 @@ export function skippedJobWarnings({ jobs: written, github }: Pick<WorkflowSpec,
   // A GitHub workflow skips the same jobs on GitHub.
   if (github !== undefined) return [];
   const conditions = Object.values(written).flatMap((job) => (job.if === undefined ? [] : String(job.if)));
-  if (conditions.length < 2 || conditions.length * conditions.join("").length > maxCost) return [];
+  if (conditions.length === 0 || conditions.length * conditions.join("").length > maxCost) return [];
   const jobs = orderedJobs(written);
   const warnings = new Map<string, FieldError>();
   for (const optional of jobs) {
-    for (const job of surprisedBy(optional, jobs)) {
-      if (!warnings.has(job.id)) warnings.set(job.id, warning(job, optional));
+    for (const [id, warning] of warningsAfter(optional, jobs)) {
+      if (!warnings.has(id)) warnings.set(id, warning);
     }
   }
   return [...warnings.values()].slice(0, maxWarnings);
@@ -59,11 +60,12 @@ function orderedJobs(written: WorkflowSpec["jobs"]): Job[] {
   });
 }
 
-/** Assumes that the condition of `optional` is false and nothing fails. Returns the jobs that only `success()` then skips. */
-function surprisedBy(optional: Job, jobs: readonly Job[]): Job[] {
+/** Assumes that the condition of `optional` is false and nothing fails. Returns the warnings by job ID. */
+function warningsAfter(optional: Job, jobs: readonly Job[]): Map<string, FieldError> {
+  const warnings = new Map<string, FieldError>();
   const skipped = new Set<string>();
   const ownTruth = truthIn(situationOf(skipped, true), optional.condition);
-  if (ownTruth === true) return [];
+  if (ownTruth === true) return warnings;
   skipped.add(optional.id.toLowerCase());
 
   function mayRun({ condition, hasStatusFunction }: Job, success: boolean): boolean {
@@ -73,15 +75,25 @@ function surprisedBy(optional: Job, jobs: readonly Job[]): Job[] {
     return !truths.includes(false) && !truths.includes(ownTruth);
   }
 
-  const surprised: Job[] = [];
+  const independent = new Set<string>();
+  const isIndependent = (id: string): boolean => independent.has(id.toLowerCase());
+  for (const job of jobs) {
+    if (job !== optional && job.needs.every(isIndependent) && mayRun(job, true)) independent.add(job.id.toLowerCase());
+  }
+
   for (const job of jobs.filter(({ ancestors }) => ancestors.includes(optional.id))) {
     if (mayRun(job, false)) continue;
-    const haveNeedsSucceeded = job.needs.every((id) => !skipped.has(id.toLowerCase()));
-    // The job does not count as skipped, because the jobs after it need the same correction.
-    if (haveNeedsSucceeded && mayRun(job, true)) surprised.push(job);
-    else skipped.add(job.id.toLowerCase());
+    const skippedNeed = job.needs.find((id) => skipped.has(id.toLowerCase()));
+    const isUnconditionalJoin = !job.hasCondition && job.needs.some(isIndependent);
+    if (skippedNeed === undefined && mayRun(job, true)) {
+      // The job does not count as skipped, because the jobs after it need the same correction.
+      warnings.set(job.id, indirectWarning(job, optional, isUnconditionalJoin));
+      continue;
+    }
+    if (skippedNeed !== undefined && isUnconditionalJoin) warnings.set(job.id, joinWarning(job, optional, skippedNeed));
+    skipped.add(job.id.toLowerCase());
   }
-  return surprised;
+  return warnings;
 }
 
 /** @param skipped the lowercase IDs of the skipped jobs. All other jobs have succeeded. */
@@ -97,15 +109,31 @@ function situationOf(skipped: ReadonlySet<string>, success: boolean): Situation 
   };
 }
 
-function warning({ id, needs, hasCondition, hasStatusFunction }: Job, optional: Job): FieldError {
+const requireSuccess = (need: string): string => `write if: needs.${need}.result == 'success'`;
+
+/** The message has both corrections, because admission omits the advice. */
+function joinWarning({ id }: Job, optional: Job, skippedNeed: string): FieldError {
+  const toRun = "to run it, write if: ${{ !failure() && !cancelled() }}";
+  const toSkip = `if you intend to skip it, ${requireSuccess(skippedNeed)}`;
+  return invalid(
+    under("spec.jobs", id, "needs"),
+    `this job is skipped whenever job "${optional.id}" is skipped; ${toRun}; ${toSkip}`,
+    "To run the jobs after it, give them !failure() && !cancelled() too.",
+  );
+}
+
+function indirectWarning(job: Job, optional: Job, isUnconditionalJoin: boolean): FieldError {
+  const { id, needs, hasCondition, hasStatusFunction } = job;
   const checks = ["!failure()", "!cancelled()", ...needs.map((need) => `needs.${need}.result == 'success'`)].join(
     " && ",
   );
   const change = hasStatusFunction ? `replace success() with ${checks}` : `add ${checks} to its condition`;
   const fix = hasCondition ? change : `write if: \${{ ${checks} }}`;
+  // The new need alone would lead to the warning about a join.
+  const condition = isUnconditionalJoin ? `, and ${requireSuccess(optional.id)}` : "";
   return invalid(
     under("spec.jobs", id, "needs"),
     `this job is skipped whenever job "${optional.id}" is skipped, even if its needs succeed; to run it, ${fix}`,
-    `If you intend to skip it, add ${optional.id} to its needs.`,
+    `If you intend to skip it, add ${optional.id} to its needs${condition}.`,
   );
 }
