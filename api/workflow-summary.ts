@@ -29,6 +29,22 @@ export function jobCountsOf({ jobResults, jobs = {}, jobDetails, progress }: Fie
   return counts?.replace(/^\d+\/\d+/, "$& jobs");
 }
 
+/** Also counts the skipped jobs, as in `5/7 jobs, 2 skipped`. A job that the run has left out does not count as skipped. */
+export function jobCountsWithSkipsOf(status: Fields = {}): string | undefined {
+  const counts = jobCountsOf(status);
+  // A summarized status does not list all jobs.
+  if (counts === undefined || status.jobDetails !== undefined) return counts;
+  const jobs = status.jobs ?? {};
+  const skipped = Object.values(jobs).filter(wasSkipped).length;
+  if (skipped === 0) return counts;
+  // `progress` counts a skipped job as finished, but `jobResults` does not.
+  const included = jobResultsOf(jobs) === undefined ? skipped : 0;
+  return `${counts.replace(/^\d+/, (first) => String(Number(first) - included))}, ${skipped} skipped`;
+}
+
+const wasSkipped = (job: JobStatus): boolean =>
+  job.phase === "Skipped" && job.instances === undefined && job.reason !== "LeftOut" && !wasCancelled(job);
+
 /** Returns the message of a step. For a rejected gate, the message starts with the user: `rejected by ann: not today`. */
 export const stepMessage = ({
   gate,

@@ -14,7 +14,7 @@ import type { Condition } from "#api/meta.ts";
 import { shownStepName } from "#api/step-title.ts";
 import { isTrial } from "#api/trials.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { jobCountsOf, stepMessage, waitOf } from "#api/workflow-summary.ts";
+import { jobCountsWithSkipsOf, stepMessage, waitOf } from "#api/workflow-summary.ts";
 import { formatDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
 import { cut, printable } from "../text.ts";
@@ -48,7 +48,7 @@ export interface TreeNode {
  */
 export function treeOf(run: WorkflowRun, now: number, order?: readonly string[], used: UsedRuns = noneUsed): TreeNode {
   const { status } = run;
-  const counts = jobCountsOf(status);
+  const counts = jobCountsWithSkipsOf(status);
   // The progress counts these jobs as finished, which looks as if they had run.
   const leftOut = Object.values(status?.jobs ?? {}).filter(({ reason }) => reason === "LeftOut").length;
   return {

@@ -272,6 +272,14 @@ test("the first line counts the jobs that were left out", () => {
   expect(render({ ...ended, progress: "3/3", jobs })[0]).toContain("3/3 jobs  1 left out");
 });
 
+test.each([
+  ["Succeeded", /1\/2 jobs, 1 skipped$/],
+  ["Failed", /0\/2 jobs, 1 failed, 1 skipped$/],
+] as const)("the first line of a run that has %s counts the skipped jobs", (phase, counts) => {
+  const jobs = { load: { phase }, audit: { phase: "Skipped", reason: "ConditionNotMet" } } as const;
+  expect(render({ phase, progress: "2/2", jobs })[0]).toMatch(counts);
+});
+
 test("a job that ended in the queue is no longer shown as waiting", () => {
   const startTime = "2026-01-01T00:00:00Z";
   const times = { startTime, queuedSince: startTime, completionTime: "2026-01-01T00:00:30Z" };
