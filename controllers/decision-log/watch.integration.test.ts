@@ -88,7 +88,9 @@ test("a deletion by another client is logged, for the run and for its children",
   await world.run("sales", { report: job(["parse"]) });
   await world.plane.client.of(workflowRuns).delete({ namespace, name: "sales" });
   await world.plane.elapse(1000);
-  expect(deletionsOf("WorkflowRun")).toMatchObject([{ reason: expect.stringMatching(/^another client deleted it/) }]);
+  expect(deletionsOf("WorkflowRun")).toMatchObject([
+    { reason: expect.stringMatching(/^another client deleted it; .* only if the cluster has an audit log$/) },
+  ]);
   expect(deletionsOf("PersistentWorkspace")).toMatchObject([
     { reason: expect.stringContaining("garbage collector after WorkflowRun sales was deleted") },
   ]);

@@ -67,7 +67,7 @@ function deletionEntry(kind: string, object: KubeObject): LogEntry {
   const owner = object.metadata.ownerReferences?.find(({ controller }) => controller);
   const reason =
     owner === undefined
-      ? "another client deleted it; the audit log of the API server names the user"
+      ? "another client deleted it; Kubernetes records the user only if the cluster has an audit log"
       : `another client deleted it, usually the garbage collector after ${owner.kind} ${owner.name} was deleted`;
   const isRoutine = owner !== undefined && kind === runs.kind && isTerminal((object as Run).status?.phase);
   return { level: isRoutine ? "debug" : "info", message: "deleted", fields: { reason } };
