@@ -1,4 +1,5 @@
 import type { ClusterContext } from "../cluster/context.ts";
+import { clusterWords } from "../cluster/options.ts";
 import { shellWord } from "../output/shell-word.ts";
 import type { BackfillFlags } from "./prepare.ts";
 
@@ -10,10 +11,8 @@ export function continuationCommand(name: string, flags: BackfillFlags, { env, n
     "--rerun-before": flags.rerunBefore,
     "--entry": flags.entry,
     "--max-active": flags.maxActive,
-    "-n": namespace,
-    "--context": flags.context,
-    "--kubeconfig": flags.kubeconfig,
   };
   const words = Object.entries(options).flatMap(([flag, value]) => (value === undefined ? [] : [flag, `${value}`]));
+  words.push(...clusterWords(flags, namespace));
   return [env.invokedAs, "workflow", "backfill", name, ...words.map(shellWord)].join(" ");
 }

@@ -3,8 +3,10 @@ import { workflowRuns } from "#api/resources.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { readFamily } from "#sdk/workflows/family.ts";
 import { stepRuns } from "#sdk/workflows/step-runs.ts";
+import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { ClusterContext } from "./context.ts";
-import type { EarlierWork } from "./follow-workflow.ts";
+import { type EarlierWork, followWorkflowRun } from "./follow-workflow.ts";
+import type { ClusterFlags } from "./options.ts";
 
 /** Reads a run before an action reopens it. A missing run is left for the action to report. */
 export async function readEarlierWork(name: string, cluster: ClusterContext): Promise<EarlierWork | undefined> {
@@ -17,4 +19,25 @@ export async function readEarlierWork(name: string, cluster: ClusterContext): Pr
     used: new Map(family.workflowRuns.map((called) => [called.metadata.name, called])),
     runNames: new Set(stepRuns(run, family).steps.map(({ runName }) => runName)),
   };
+}
+
+/** A run that a Retry or a Skip has continued. */
+export interface ReopenedRun {
+  readonly earlier: EarlierWork;
+  readonly actionMessage: string;
+}
+
+/** Follows the new attempt. A failure repeats the notice about changed definitions, which has scrolled away by then. */
+export async function followReopenedRun(
+  name: string,
+  { earlier, actionMessage }: ReopenedRun,
+  flags: ClusterFlags,
+  cluster: ClusterContext,
+): Promise<ExitCode> {
+  const code = await followWorkflowRun(name, true, true, cluster, earlier);
+  if (code !== exitCodes.failed) return code;
+  const { newRunHint } = await import("./new-run-hint.ts");
+  const hint = await newRunHint(name, actionMessage, flags, cluster);
+  if (hint !== undefined) cluster.env.out.write(`\n${hint}\n`);
+  return code;
 }

@@ -22,3 +22,9 @@ export function withClusterOptions(command: Command): Command {
   for (const option of clusterOptions()) command.addOption(option);
   return command;
 }
+
+/** Returns the arguments that select the same cluster and namespace in another command. */
+export function clusterWords({ context, kubeconfig }: ClusterFlags, namespace: string): string[] {
+  const options = { "-n": namespace, "--context": context, "--kubeconfig": kubeconfig };
+  return Object.entries(options).flatMap(([flag, value]) => (value === undefined ? [] : [flag, value]));
+}

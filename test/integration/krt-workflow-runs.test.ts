@@ -42,7 +42,10 @@ test("WORKFLOW@latest names the latest run, and retry --follow shows only the ne
   }
   expect(await krt("workflow exec workflowrun/ci@latest -- echo inside")).toMatchObject({ code: 0, out: "inside\n" });
 
-  expect((await krt("workflow retry ci@latest --follow")).code).toBe(1);
+  expect(await krt("workflow retry ci@latest --follow")).toMatchObject({
+    code: 1,
+    out: expect.not.stringContaining("start a new run"),
+  });
   const { code, out } = await krt("workflow retry ci@latest --set ok=true --follow");
   expect(code).toBe(0);
   expect(out).toContain("check (attempt 3)/work | checking true\n");
@@ -55,6 +58,38 @@ test("WORKFLOW@latest names the latest run, and retry --follow shows only the ne
   const spec = { workflowRef: { name: "ci" }, trial: { workflows: { ci: { jobs: { a: job("true") } } } } };
   await cluster.create(workflowRuns, { metadata: { name: "draft", namespace }, spec });
   expect((await krt("get ci@latest -o name")).err).toBe("krt: ci@latest is WorkflowRun draft, which is a trial\n");
+});
+
+const deployFix = (name: string) =>
+  cluster.client.of(workflows).patch({ name, namespace }, { spec: { env: { FIXED: "true" } } });
+
+test("a Retry that fails without a deployed fix ends with the command for a new run", async () => {
+  await deploy("manual", { inputs: { note: {} }, jobs: { load: job('test -n "$FIXED"') } });
+  await krt("workflow run manual --name unfixed --follow --set", "note=a b");
+  await deployFix("manual");
+  const { code, out } = await krt("workflow retry unfixed --follow");
+  expect(code).toBe(1);
+  expect(out.trimEnd().split("\n").slice(-2)).toEqual([
+    "Hint: Workflow manual has changed since the run started, but the run keeps its original version. To use the changes, start a new run:",
+    expect.stringContaining(`  krt workflow run manual --set 'note=a b' -n ${namespace}`),
+  ]);
+});
+
+test("for a scheduled time, a failed Retry offers the backfill that uses the fix", async () => {
+  const load = {
+    ...job('test -n "$FIXED" || { echo "::error::no rows"; exit 1; }'),
+    strategy: { matrix: { region: ["south"] } },
+  };
+  const schedule = ["0 0 * * *", "30 0 * * *"].map((cron) => ({ cron, suspend: true }));
+  await deploy("sales", { on: { schedule }, jobs: { load } });
+  const backfill = await krt("workflow backfill sales --entry 1 --from 2025-06-01 --to 2025-06-01");
+  expect(backfill.code).toBe(1);
+
+  await deployFix("sales");
+  const { out } = await krt("workflow retry sales@latest --follow");
+  const [, command = ""] = /start a new run:\n {2}krt (.+)\n$/.exec(out) ?? [];
+  expect(command).toContain("workflow backfill sales --from 2025-06-01T00:30:00Z --to 2025-06-01T00:30:00Z --entry 1");
+  expect((await krt(command)).out).toContain("1 succeeded, 0 failed, 0 skipped");
 });
 
 test("get shows the inputs and the approvers that the run has saved, and a command that rejects a gate", async () => {

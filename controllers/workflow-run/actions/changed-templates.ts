@@ -10,7 +10,6 @@ import type { Client, ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import { jsonEqual } from "#util/json.ts";
 import { withRunNumbers } from "#workflows/dialects.ts";
-import { listOf } from "#workflows/field-error.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { type FrozenTemplate, readSnapshot } from "#workflows/snapshot.ts";
 
@@ -64,11 +63,4 @@ function executedPart(spec: WorkflowSpec): unknown {
   const { on: _on, true: _alias, ...rest } = withRunNumbers(spec, "", 0);
   const { inputs, outputs, artifactOutputs } = plainTriggers(spec);
   return { ...rest, inputs, outputs, artifactOutputs: Object.fromEntries(artifactOutputs) };
-}
-
-/** Adds the notice to the description of a Retry or a Skip. */
-export function withChangeNotice(description: string, changedTemplates: readonly string[] = []): string {
-  if (changedTemplates.length === 0) return description;
-  const verb = changedTemplates.length === 1 ? "has" : "have";
-  return `${description}; ${listOf(changedTemplates)} ${verb} changed since the run started, but the run keeps its original version (start a new run to use the changes)`;
 }

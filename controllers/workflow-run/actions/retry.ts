@@ -1,9 +1,9 @@
 import { lifetimeOf, recordExpiry } from "#api/artifact-expiry.ts";
 import { type Settled, step } from "#machines/lib/settle.ts";
 import { type WorkflowRunEvent, type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
+import { withChangeNotice } from "#workflows/change-notice.ts";
 import { planIn, type RunContext } from "../run/context.ts";
 import { retryByCaller } from "../run/family.ts";
-import { withChangeNotice } from "./changed-templates.ts";
 import { atEveryDepth, describeAttempt } from "./describe-attempt.ts";
 import { planRetry, type RetryResult } from "./plan-attempt.ts";
 import type { ActionRequest, Applied } from "./request.ts";
