@@ -17,6 +17,7 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
     "step.suspend.message",
     "input.description",
     "output.description",
+    "WorkflowAction.resume.message",
     "WorkflowAction.stop.message",
   ],
   "only affects how one script is executed": [
