@@ -10,7 +10,7 @@ const JobFailure = Model("JobFailure", "Why a job failed.", {
   job: Text("The ID of the job or matrix instance."),
   matrix,
   step: Type.Optional(Text("The name of the step, after the name of the step that uses its Action and a slash.")),
-  message: Text("The start of the error message."),
+  message: Text("The error. For a program that failed, this is its exit code and the last error that it printed."),
 });
 export type JobFailure = Infer<typeof JobFailure>;
 

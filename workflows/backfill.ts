@@ -96,7 +96,32 @@ const entryIdOf = ({ metadata }: New<WorkflowRun>): string | undefined =>
 
 /** An entry's inputs change when it is edited, and its ID can change when its Workflow is created again. */
 const isSameWork = (run: New<WorkflowRun>, other: WorkflowRun): boolean =>
-  entryIdOf(run) === entryIdOf(other) || jsonEqual(run.spec.inputs ?? {}, other.spec.inputs ?? {});
+  (entryIdOf(run) !== undefined && entryIdOf(run) === entryIdOf(other)) ||
+  jsonEqual(run.spec.inputs ?? {}, other.spec.inputs ?? {});
+
+/**
+ * Returns the failed runs for which a later run does the same work. A Retry of such a run could overwrite the later run's results.
+ *
+ * @param runs the Workflow's top-level runs in the cluster, followed by its runs in the archive
+ */
+export function supersededRuns(runs: readonly WorkflowRun[]): WorkflowRun[] {
+  // The archived copy of a run that is still in the cluster can have an earlier attempt.
+  const current = new Map(runs.toReversed().map((run) => [run.metadata.uid, run]));
+  const byTime = Map.groupBy(current.values(), ({ spec }) => parseTime(spec.scheduledTime));
+  byTime.delete(undefined);
+  return [...byTime.values()].flatMap((sameTime) =>
+    sameTime.filter((run) => run.status?.phase === "Failed" && sameTime.some((other) => supersedes(other, run))),
+  );
+}
+
+function supersedes(other: WorkflowRun, run: WorkflowRun): boolean {
+  if (!isSameWork(run, other)) return false;
+  if (!hasEnded(other.status?.phase) || endOf(other) > endOf(run)) return true;
+  // An old run that was retried has ended last, but a newer run has already succeeded.
+  return other.status?.phase === "Succeeded" && creationOf(other) > creationOf(run);
+}
+
+const creationOf = ({ metadata }: WorkflowRun): number => parseTime(metadata.creationTimestamp) ?? 0;
 
 /**
  * Concurrent backfills choose the same name, so they share the run. The run lacks the labels of a scheduled run, so `Replace`

@@ -1,6 +1,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
+import { findRuns } from "#kube/workflow-history.ts";
 import { retrying, retryTimeoutOf } from "#sdk/cluster/retrying.ts";
 import { printable } from "#sdk/text.ts";
 import { parseTime } from "#util/time.ts";
@@ -13,7 +14,7 @@ import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { continuationCommand } from "./continuation.ts";
 import { followRun } from "./follow.ts";
 import { waitForTurn } from "./forbid.ts";
-import { type BackfillFlags, findRuns, readEntry, selectTimes } from "./prepare.ts";
+import { type BackfillFlags, readEntry, selectTimes } from "./prepare.ts";
 
 const descriptions: Record<BackfillItem["state"], (run: string) => string> = {
   missing: (run) => `would start ${run}`,

@@ -3,10 +3,10 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { createSummaryClient, listAll } from "#kube/client.ts";
 import { sleep } from "#kube/ports.ts";
+import { countsFor } from "#kube/workflow-history.ts";
 import { isScheduleNext } from "#workflows/backfill.ts";
 import { type Entry, exclusiveRuns, recordedEntries, unfinishedRunsSelector } from "#workflows/scheduled-run.ts";
 import { type BackfillContext, followRun } from "./follow.ts";
-import { countsFor } from "./prepare.ts";
 
 const recheckMs = 1000;
 

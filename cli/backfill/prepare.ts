@@ -1,17 +1,8 @@
 /** Reads and checks everything that a backfill needs before it starts a run. */
 
-import { archiveSelector } from "#api/archive-api.ts";
 import { findCondition } from "#api/conditions.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { labels } from "#api/labels.ts";
-import { workflowRuns, workflows } from "#api/resources.ts";
-import { isIgnoredAfterRestore } from "#api/restored.ts";
-import { isTrial } from "#api/trials.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
-import { listArchived } from "#kube/archive-client.ts";
-import { createSummaryClient, listAll } from "#kube/client.ts";
-import { isForbidden, isNotFound } from "#kube/transport.ts";
+import { workflows } from "#api/resources.ts";
 import { waitFor, withTimeout } from "#sdk/cluster/wait.ts";
 import { timesBetween } from "#workflows/backfill.ts";
 import { type Entry, recordedEntries } from "#workflows/scheduled-run.ts";
@@ -31,9 +22,6 @@ export interface BackfillFlags extends ClusterFlags {
 }
 
 const maxTimes = 1000;
-
-/** The clocks of the controller and the API server differ, so a run can seem to be older than its scheduled time. */
-const maxSkewMs = 3_600_000;
 
 export async function readEntry(name: string, index: number | undefined, cluster: ClusterContext): Promise<Entry> {
   const workflow = await checkedWorkflow(name, cluster);
@@ -74,36 +62,4 @@ export function selectTimes({ spec }: Entry, { from, to }: BackfillFlags, now: n
   const [count, advice] =
     times.length === 0 ? ["no", "Check --from and --to."] : [`more than ${maxTimes}`, "Split the range."];
   throw new CliError(`the schedule "${spec.cron}" has ${count} past times from ${from} to ${to ?? "now"}`, { advice });
-}
-
-/** Whether a run in the cluster does the work of the Workflow, or has done it. */
-export const countsFor = (workflow: string, run: WorkflowRun): boolean =>
-  run.spec.workflowRef?.name === workflow &&
-  !isTrial(run) &&
-  (hasEnded(run.status?.phase) || !isIgnoredAfterRestore(run));
-
-/** Lists the top-level runs of a Workflow. An archive that is down is an error, because its successes would run again. */
-export async function findRuns(
-  workflow: string,
-  firstTime: number,
-  { client, namespace }: ClusterContext,
-): Promise<{ readonly runs: WorkflowRun[]; readonly searched: string }> {
-  // The cluster is read first, so a run that moves to the archive in the meantime is in at least one list.
-  const { items } = await listAll(createSummaryClient(client.transport).of(workflowRuns), {
-    namespace,
-    labelSelector: `!${labels.workflowRunUID}`,
-  });
-  const live = items.filter((run) => countsFor(workflow, run));
-  try {
-    const fieldSelector = archiveSelector({ workflow, since: new Date(Math.max(0, firstTime - maxSkewMs)) });
-    const archived = await listArchived(client, { namespace, fieldSelector, limit: Infinity });
-    return {
-      runs: [...live, ...archived.items.filter((run) => !isTrial(run))],
-      searched: "the cluster and the archive",
-    };
-  } catch (error) {
-    if (isNotFound(error)) return { runs: live, searched: "the cluster, which has no archive" };
-    if (isForbidden(error)) return { runs: live, searched: "only the cluster, because you may not read an archive" };
-    throw error;
-  }
 }

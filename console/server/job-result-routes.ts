@@ -1,6 +1,7 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { Closed } from "#api/contract.ts";
+import { summarizeExit } from "#api/exit-message.ts";
 import { runningMsOf } from "#api/job-times.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
@@ -79,7 +80,7 @@ function jobFailure(failure: Failure): JobFailure {
   const [cause] = causesOf(failure, undefined);
   return {
     job: jobs.join("/"),
-    message: clip(cause.text, maxErrorLength),
+    message: clip(summarizeExit(cause.text), maxErrorLength),
     ...withoutUndefined({ matrix, step: steps.join("/") || undefined }),
   };
 }

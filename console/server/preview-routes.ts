@@ -1,15 +1,23 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
-import { Text } from "#api/contract.ts";
+import { isFromArchive } from "#api/archive-api.ts";
+import { Closed, Text } from "#api/contract.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { readChangedTemplates, readRevision } from "#controllers/workflow-run/actions/changed-templates.ts";
 import { previewRetry, previewSkip } from "#controllers/workflow-run/actions/preview-retry.ts";
 import { readRetryTarget } from "#controllers/workflow-run/actions/read-retry-target.ts";
+import { readArchivedFamily } from "#kube/archive-client.ts";
 import type { Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { findRuns } from "#kube/workflow-history.ts";
 import { addRoute } from "#process/routes.ts";
+import { supersededRuns } from "#workflows/backfill.ts";
 import { PreviewRequest } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
 
-/** Adds the route that runs the controller's decision for a Retry or a Skip, without changing anything. */
+const maxTime = Date.parse("9999-12-31T23:59:59Z");
+
+/** Adds the routes that predict the effect of a Retry or a Skip, without changing anything. */
 export function addPreviewRoutes(app: FastifyInstance, callerOf: CallerOf, clock: Clock): void {
   addRoute(
     app,
@@ -35,6 +43,51 @@ export function addPreviewRoutes(app: FastifyInstance, callerOf: CallerOf, clock
       const { outcome, reason = "Conflict", message = "" } = result;
       if (outcome === "Failed") throw new StatusError(failure(409, reason, message));
       return { message };
+    },
+  );
+
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/changed-templates/:namespace/:name",
+      operationId: "listChangedTemplates",
+      summary: "Lists the Workflows and Actions that have changed since a WorkflowRun started",
+      responses: {
+        200: { description: "The changed objects.", schema: Type.Array(Text("The kind and the name.")) },
+      },
+    },
+    async (request) => {
+      const { client } = await callerOf(request);
+      const run = await client.of(workflowRuns).get(request.params);
+      const revision = isFromArchive(run)
+        ? (await readArchivedFamily(client, run.metadata)).snapshot
+        : await readRevision(client, run);
+      return readChangedTemplates(client, run, revision);
+    },
+  );
+
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/superseded-runs/:namespace/:name",
+      operationId: "listSupersededRuns",
+      summary: "Lists the failed runs of a Workflow that have a later run for the same scheduled time",
+      query: Closed({
+        since: Type.Integer({
+          description: "The earliest scheduled time to check, in milliseconds since the epoch.",
+          minimum: 0,
+          maximum: maxTime,
+        }),
+      }),
+      responses: { 200: { description: "The superseded runs.", schema: Type.Array(Text("The UID of a run.")) } },
+    },
+    async (request) => {
+      const { client } = await callerOf(request);
+      const { namespace, name } = request.params;
+      const { runs } = await findRuns(name, request.query.since, { client, namespace });
+      return supersededRuns(runs).map(({ metadata }) => metadata.uid);
     },
   );
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { JobResult, RunResults } from "#console/job-results.ts";
-import { gridRows, gridRuns, mostFailed, shownInstances } from "./run-grid.ts";
+import { durationScale, gridRows, gridRuns, headingsOf, mostFailed, shownInstances } from "./run-grid.ts";
 
 function matrixRun(values: readonly unknown[], failedIndex = -1): RunResults {
   const instances = values.map(
@@ -46,4 +46,24 @@ test("a matrix whose values change in each run has a limited number of rows, whi
 
 test("a matrix job that failed without a failed instance has the most failures itself", () => {
   expect(mostFailed(gridRows([matrixRun([{ a: 1 }])], []))?.label).toBe("test");
+});
+
+test("the runs for one scheduled time have the same heading", () => {
+  const at = (day: number, hour: number): WorkflowRun => ({
+    metadata: { name: "run", uid: "run" },
+    spec: { scheduledTime: new Date(2026, 11, day, hour, 30).toISOString() },
+  });
+  const [day, ...others] = headingsOf([at(2, 0), at(2, 0), at(2, 6), at(2, 6)]);
+  expect(day).not.toContain(":");
+  expect(others).toEqual([day, "06:30", "06:30"]);
+});
+
+test.each([
+  { durations: [10, 12, 3600, 14, 11], scale: 28 },
+  { durations: [10, 3600], scale: 20 },
+  { durations: [10, 12, 14], scale: 14 },
+  { durations: [1, 1, 1, 600, 620], scale: 620 },
+  { durations: [], scale: 1 },
+])("a full bar is $scale for the durations $durations", ({ durations, scale }) => {
+  expect(durationScale(durations)).toBe(scale);
 });

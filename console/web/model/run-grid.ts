@@ -25,6 +25,26 @@ export function gridRuns(runs: readonly WorkflowRun[], count: number): WorkflowR
   return current.sort(newestFirst).slice(0, count).sort(byScheduledTime);
 }
 
+export const runCount = (count: number): string => `${count} ${count === 1 ? "run" : "runs"}`;
+
+const dayFormat = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
+const timeFormat = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+
+/** Returns the heading of each column. The runs for the first time of a day have that day, and the other runs have their time. */
+export function headingsOf(runs: readonly WorkflowRun[]): string[] {
+  const times = runs.map(scheduledAt);
+  const byDay = Map.groupBy(times, (time) => new Date(time).toDateString());
+  const firstTimes = new Set(byDay.values().map(([first]) => first));
+  return times.map((time) => (firstTimes.has(time) ? dayFormat : timeFormat).format(time));
+}
+
+/** Returns the duration of a full bar. A few very long runs, which may have waited at a gate, must not flatten the other bars. */
+export function durationScale(durations: readonly number[]): number {
+  const sorted = durations.toSorted((a, b) => a - b);
+  const upperQuartile = sorted[Math.floor(0.75 * (sorted.length - 1))] ?? 0;
+  return Math.max(1, Math.min(sorted.at(-1) ?? 0, 2 * upperQuartile));
+}
+
 export interface GridCell extends JobResult {
   readonly failure: JobFailure | undefined;
 }

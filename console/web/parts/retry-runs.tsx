@@ -3,11 +3,13 @@ import { lookupName } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Permissions } from "#console/protocol.ts";
 import { pathTo } from "../browser/api.ts";
-import { useFetched } from "../live/fetched.ts";
+import { type Fetched, useFetched } from "../live/fetched.ts";
+import { type LatestRuns, useChangedTemplates, useLatestRuns } from "../live/retry-checks.ts";
 import { type RetryResult, retryRun } from "../live/retry-run.ts";
 import { runPath } from "../model/paths.ts";
 import { runOutcome } from "../model/phases.ts";
-import { byScheduledTime } from "../model/run-grid.ts";
+import { byScheduledTime, runCount, scheduledAt } from "../model/run-grid.ts";
+import { localTime } from "../model/times.ts";
 import { parentOf } from "../model/verbs.ts";
 import { FailureLine } from "./failure-line.tsx";
 import { PhaseSign } from "./phase.tsx";
@@ -69,9 +71,13 @@ interface StageProps extends Props {
 
 function Selection({ runs, onSubmit, onClose }: StageProps & { readonly onSubmit: (runs: WorkflowRun[]) => void }) {
   const [checked, setChecked] = useState<ReadonlySet<string>>(new Set());
-  const offered = runs.toSorted(byScheduledTime).slice(-maxRuns);
+  const found = useLatestRuns(runs);
+  const offered = found?.latest.toSorted(byScheduledTime).slice(-maxRuns) ?? [];
+  const changesOf = useChangedTemplates(offered);
   const selected = offered.filter(({ metadata }) => checked.has(metadata.uid));
   const isAll = selected.length === offered.length;
+  // The user must be able to read about a change before confirming.
+  const isChecking = found === undefined || selected.some((run) => changesOf(run) === undefined);
   const toggle = (uid: string) => {
     const next = new Set(checked);
     if (!next.delete(uid)) next.add(uid);
@@ -84,15 +90,16 @@ function Selection({ runs, onSubmit, onClose }: StageProps & { readonly onSubmit
         Jobs that failed, were cancelled or never ran get another attempt, as do the jobs that depend on them. A batch
         job runs all of its items again.
       </p>
-      {runs.length > maxRuns && (
-        <p class="notice">
-          These are the latest {maxRuns} of {runs.length} failed runs. Use the filters to find the other runs.
-        </p>
+      <div aria-live="polite">
+        {found !== undefined && <OmittedRuns {...found} />}
+        <ChangeNotice changes={offered.map((run) => changesOf(run)?.value ?? [])} />
+      </div>
+      {offered.length > 0 && (
+        <label class="check">
+          <input type="checkbox" checked={isAll} onChange={toggleAll} /> Select all {offered.length}
+        </label>
       )}
-      <label class="check">
-        <input type="checkbox" checked={isAll} onChange={toggleAll} /> Select all {offered.length}
-      </label>
-      <ul>
+      <ul hidden={offered.length === 0}>
         {offered.map((run) => (
           <li key={run.metadata.uid}>
             <label class="check">
@@ -105,6 +112,7 @@ function Selection({ runs, onSubmit, onClose }: StageProps & { readonly onSubmit
               {runOutcome(run.status) !== "Failed" && <strong> {runOutcome(run.status)}</strong>}
             </label>
             <FailureLine run={run} />
+            <RunChanges changes={changesOf(run)} />
           </li>
         ))}
       </ul>
@@ -112,21 +120,69 @@ function Selection({ runs, onSubmit, onClose }: StageProps & { readonly onSubmit
         <button type="button" onClick={onClose}>
           Cancel
         </button>
-        <button type="button" class="primary" disabled={selected.length === 0} onClick={() => onSubmit(selected)}>
-          Retry {selected.length} {selected.length === 1 ? "run" : "runs"}
+        <button
+          type="button"
+          class="primary"
+          disabled={isChecking || selected.length === 0}
+          onClick={() => onSubmit(selected)}
+        >
+          {isChecking ? "Checking the runs…" : `Retry ${runCount(selected.length)}`}
         </button>
       </div>
     </div>
   );
 }
 
-function RunName({ run, among }: { readonly run: WorkflowRun; readonly among: readonly WorkflowRun[] }) {
-  const { namespace, name } = run.metadata;
-  const title = run.status?.displayName;
+function OmittedRuns({ latest, supersededCount, errors }: LatestRuns) {
   return (
     <>
-      {title ?? name}
-      {title !== undefined && <small> {name}</small>}
+      {supersededCount > 0 && (
+        <p class="notice">
+          Left out {runCount(supersededCount)}, because a later run exists for the same scheduled time.
+          {latest.length + errors.length === 0 && " There is nothing to retry."}
+        </p>
+      )}
+      {errors.length > 0 && (
+        <p class="notice bad">
+          Left out {runCount(errors.length)}, because the check for later runs failed: {errors[0]}
+        </p>
+      )}
+      {latest.length > maxRuns && (
+        <p class="notice">
+          These are the latest {maxRuns} of {latest.length} failed runs. Use the filters to find the other runs.
+        </p>
+      )}
+    </>
+  );
+}
+
+/** @param changes for each run, the Workflows and Actions that have changed since it started */
+function ChangeNotice({ changes }: { readonly changes: readonly (readonly string[])[] }) {
+  const outdated = changes.filter((names) => names.length > 0);
+  if (outdated.length === 0) return null;
+  return (
+    <p class="notice bad">
+      <strong>A Retry does not use your changes.</strong> The definition of {runCount(outdated.length)} has changed, but
+      each run keeps its original version. To use the changes, start a new run, or repeat scheduled times with{" "}
+      <code>krt workflow backfill</code>.
+    </p>
+  );
+}
+
+function RunChanges({ changes = {} }: { readonly changes: Fetched<string[]> | undefined }) {
+  const { value = [], error } = changes;
+  if (error !== undefined) return <div class="dim">Could not check whether the Workflow has changed: {error}</div>;
+  return value.length === 0 ? null : <div class="dim">Changed since this run started: {value.join(", ")}</div>;
+}
+
+function RunName({ run, among }: { readonly run: WorkflowRun; readonly among: readonly WorkflowRun[] }) {
+  const { namespace, name } = run.metadata;
+  const time = localTime(scheduledAt(run));
+  const facts = run.spec.scheduledTime === undefined ? [name, `created ${time}`] : [`Scheduled for ${time}`, name];
+  const [heading, ...details] = [run.status?.displayName, ...facts].filter(Boolean);
+  return (
+    <>
+      {heading} <small>{details.join(" · ")}</small>
       {among.some(({ metadata }) => metadata.namespace !== namespace) && <small> in {namespace}</small>}
     </>
   );

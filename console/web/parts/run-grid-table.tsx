@@ -5,10 +5,12 @@ import { useGridFocus } from "../browser/grid-focus.ts";
 import { runPath } from "../model/paths.ts";
 import { lookOf, runOutcome } from "../model/phases.ts";
 import {
+  durationScale,
   failsRun,
   foldedInstances,
   type GridCell,
   type GridRow,
+  headingsOf,
   maxInstanceRows,
   scheduledAt,
   shownInstances,
@@ -19,16 +21,6 @@ import { PhaseSign } from "./phase.tsx";
 interface Props {
   readonly runs: readonly WorkflowRun[];
   readonly rows: readonly GridRow[];
-}
-
-const dayFormat = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
-const timeFormat = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
-
-/** Returns the heading of each column: its day, or its time if the previous column has the same day. */
-function headingsOf(runs: readonly WorkflowRun[]): string[] {
-  const times = runs.map(scheduledAt);
-  const days = times.map((time) => dayFormat.format(time));
-  return days.map((day, column) => (day === days[column - 1] ? timeFormat.format(times[column]) : day));
 }
 
 function durationOf({ status }: WorkflowRun): number | undefined {
@@ -43,14 +35,14 @@ const outcomeText = (outcome: string, ms: number | undefined): string =>
 export function GridTable({ runs, rows }: Props) {
   const focus = useGridFocus();
   const headings = headingsOf(runs);
-  const longestMs = Math.max(1, ...runs.map((run) => durationOf(run) ?? 0));
+  const scaleMs = durationScale(runs.flatMap((run) => durationOf(run) ?? []));
   return (
     <table aria-label="Jobs by run" {...focus}>
       <thead>
         <tr>
           <th scope="col">Job</th>
           {runs.map((run, column) => (
-            <RunHeader key={run.metadata.uid} run={run} heading={headings[column]} longestMs={longestMs} />
+            <RunHeader key={run.metadata.uid} run={run} heading={headings[column]} scaleMs={scaleMs} />
           ))}
         </tr>
       </thead>
@@ -64,10 +56,10 @@ export function GridTable({ runs, rows }: Props) {
 interface RunHeaderProps {
   readonly run: WorkflowRun;
   readonly heading: string | undefined;
-  readonly longestMs: number;
+  readonly scaleMs: number;
 }
 
-function RunHeader({ run, heading, longestMs }: RunHeaderProps) {
+function RunHeader({ run, heading, scaleMs }: RunHeaderProps) {
   const { namespace = "", name } = run.metadata;
   const outcome = runOutcome(run.status);
   const ms = durationOf(run);
@@ -90,7 +82,14 @@ function RunHeader({ run, heading, longestMs }: RunHeaderProps) {
         tabIndex={-1}
       >
         <small>{heading}</small>
-        <span class="duration">{ms !== undefined && <span style={{ height: `${(100 * ms) / longestMs}%` }} />}</span>
+        <span class="duration">
+          {ms !== undefined && (
+            <span
+              class={ms > scaleMs ? "broken" : undefined}
+              style={{ height: `${100 * Math.min(1, ms / scaleMs)}%` }}
+            />
+          )}
+        </span>
         <PhaseSign phase={outcome} silent />
       </a>
     </th>

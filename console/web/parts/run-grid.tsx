@@ -6,7 +6,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import type { RunResults } from "#console/job-results.ts";
 import { useJobResults } from "../live/job-results.ts";
 import { runOutcome } from "../model/phases.ts";
-import { type GridRow, gridRows, mostFailed } from "../model/run-grid.ts";
+import { type GridRow, gridRows, mostFailed, runCount } from "../model/run-grid.ts";
 import { PhaseSign } from "./phase.tsx";
 import { GridTable } from "./run-grid-table.tsx";
 
@@ -64,8 +64,6 @@ function Totals({ runs }: Pick<Props, "runs">) {
   );
 }
 
-const runCount = (count: number): string => `${count} ${count === 1 ? "run" : "runs"}`;
-
 function MostFailed({ rows }: { readonly rows: readonly GridRow[] }) {
   const row = mostFailed(rows);
   if (row === undefined) return null;
@@ -105,7 +103,7 @@ function Legend({ runs, rows }: Pick<Props, "runs"> & { readonly rows: readonly 
           <PhaseSign phase={phase} silent /> {phase}
         </span>
       ))}
-      <span>Bars show the durations of the runs.</span>
+      <span>Bars show the durations of the runs. A broken bar is longer than the scale.</span>
     </p>
   );
 }

@@ -2,6 +2,7 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isArchived } from "#api/archive-state.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import { orNothing } from "#kube/or-nothing.ts";
 import { namespace } from "#test/integration/support/cluster.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { leaveCluster } from "#test/support/archived-runs.ts";
@@ -19,7 +20,7 @@ beforeAll(async () => {
     spec: { jobs: { load: job([], step) } },
   });
   const { cluster } = world;
-  await fail("done-before", 1);
+  await fail("done-before");
   await leaveCluster(cluster, "done-before");
   await krtHere(cluster.cluster.kubeconfig, ["workflow", "retry", "done-before"]);
   await cluster.until(workflowRuns, "done-before", (run) => run.status?.attempt === 2 && isArchived(run));
@@ -31,8 +32,8 @@ beforeAll(async () => {
 });
 afterAll(() => world.stop());
 
-async function fail(name: string, day: number): Promise<void> {
-  const spec = { workflowRef: { name: "sync" }, scheduledTime: `2026-03-0${day}T00:00:00Z` };
+async function fail(name: string, day?: number, workflow = "sync"): Promise<void> {
+  const spec = { workflowRef: { name: workflow }, ...(day && { scheduledTime: `2026-03-0${day}T12:00:00Z` }) };
   await world.cluster.create(workflowRuns, { metadata: { name, namespace }, spec });
   await world.cluster.until(workflowRuns, name, isArchived);
 }
@@ -93,4 +94,50 @@ test("Escape cancels the remaining retries, and the dialog still shows the resul
   await page.getByText("Retried: 1. Not sent: 1.").waitFor();
   const { items } = await world.cluster.client.of(workflowActions).list({ namespace });
   expect(items.map(({ spec }) => spec.workflowRef.name).filter((name) => name.startsWith("pair"))).toEqual(["pair-1"]);
+});
+
+test("the dialog shows dates and exceptions, leaves out superseded runs, and warns of a fix before a Retry", async () => {
+  const { cluster } = world;
+  const step = {
+    name: "sum",
+    run: `python3 -c 'import json; json.loads("1.5", parse_float=lambda _: float("12,50"))'`,
+  };
+  const load = { ...job([], step), strategy: { matrix: { region: ["south"] } } };
+  await cluster.create(workflows, { metadata: { name: "sales", namespace }, spec: { jobs: { load } } });
+  await Promise.all([
+    fail("sales-replaced", 1, "sales"),
+    fail("sales-archived", 2, "sales"),
+    fail("sales-live", 3, "sales"),
+  ]);
+  const fixed = { jobs: { load: { steps: [{ name: "sum", run: "true" }] } } };
+  await cluster.client.of(workflows).patch({ name: "sales", namespace }, { spec: fixed });
+  const spec = { workflowRef: { name: "sales" }, scheduledTime: "2026-03-01T12:00:00Z" };
+  await cluster.create(workflowRuns, { metadata: { name: "sales-fixed", namespace }, spec });
+  await cluster.until(workflowRuns, "sales-fixed", isArchived);
+  const liveRuns = cluster.client.of(workflowRuns);
+  for (const name of ["sales-fixed", "sales-archived"]) {
+    await liveRuns.delete({ name, namespace });
+    await expect.poll(() => orNothing(liveRuns.get({ name, namespace }))).toBeUndefined();
+  }
+
+  // The filter hides the run that succeeded.
+  const page = await world.open("/ns/default/workflowruns?workflow=sales&phase=Failed");
+  const error = "load (region: south): exit code 1: ValueError: could not convert string to float: '12,50'";
+  expect(await page.getByRole("row", { name: "sales-archived" }).locator(".failure-line").textContent()).toBe(error);
+  await page.getByRole("button", { name: "Retry failed runs" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByText("Left out 1 run, because a later run exists").waitFor();
+  await dialog.getByText(/The definition of 2 runs has changed.*krt workflow backfill/).waitFor();
+  const details = `\n${error}\nChanged since this run started: Workflow sales`;
+  const rows = await dialog.getByRole("listitem").allInnerTexts();
+  expect(rows.map((row) => row.trim().replace(/^Scheduled for .*2026.* (?=sales-)/, "DATE "))).toEqual([
+    `DATE sales-archived${details}`,
+    `DATE sales-live${details}`,
+  ]);
+
+  await page.keyboard.press("Escape");
+  await page.route("**/api/superseded-runs/**", (route) => route.abort());
+  await page.getByRole("button", { name: "Retry failed runs" }).click();
+  await dialog.getByText("Left out 3 runs, because the check for later runs failed").waitFor();
+  expect(await dialog.getByRole("checkbox").count()).toBe(0);
 });

@@ -123,6 +123,18 @@ test("lists name the failed job and its error, as text", async () => {
   expect(await failureOf("invalid")).toBe("no such Workflow");
 });
 
+test("a run of release 0.3.0 shows its exception, although its message lacks the start of the traceback", async () => {
+  const frame = `File "/workspace/load.py", line 3, in <genexpr>\n    t=sum(float(x['amount']) for x in rows)\n          ^^^^^^^^^^^^^^^^^^\n`;
+  const error = "ValueError: could not convert string to float: '12,50'";
+  const south = failedWith(`exit code 1: ${Array(7).fill(frame).join("  ")}${error}`);
+  await createWorkflow("python", ["load"]);
+  await history.addArchived("earlier", of("python"), finishedWith(matrixJob("load", { south })));
+  const page = await open("workflows/python");
+  expect(await page.locator(".failure-line").textContent()).toBe(`load (region: south): exit code 1: ${error}`);
+  await page.getByRole("link", { name: "load (region: south) in earlier" }).focus();
+  await page.locator(".focused").getByText(`Failed after 3s. exit code 1: ${error}`).waitFor();
+});
+
 test("a large run shows its failed instances, can show all instances, and reports deleted details", async () => {
   await createWorkflow("large", ["a", "b"]);
   const regions = Object.fromEntries(Array.from({ length: 200 }, (_, index) => [`r${index}`, succeeded]));
@@ -237,5 +249,6 @@ test("the grid and the retry dialog have no accessibility violations", async () 
   await page.emulateMedia({ colorScheme: "dark" });
   expect(await violations()).toEqual([]);
   await page.getByRole("button", { name: "Retry failed runs" }).click();
+  await page.getByLabel("Select all").waitFor();
   expect(await violations()).toEqual([]);
 });

@@ -1,0 +1,54 @@
+/** Finds out before a Retry whether it would overwrite later work, or ignore a fix. */
+import { lookupName } from "#api/archive-api.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { parseTime } from "#util/time.ts";
+import { pathTo } from "../browser/api.ts";
+import { withQuery } from "../model/paths.ts";
+import { scheduledAt } from "../model/run-grid.ts";
+import { type Fetched, useFetched } from "./fetched.ts";
+
+export interface LatestRuns {
+  /** The runs that have no later run for the same scheduled time. */
+  readonly latest: readonly WorkflowRun[];
+  readonly supersededCount: number;
+  /** One error for each run that could not be checked. */
+  readonly errors: readonly string[];
+}
+
+/** Asks the server, because the filters of a page can hide the later run. Returns undefined while it is loading. */
+export function useLatestRuns(runs: readonly WorkflowRun[]): LatestRuns | undefined {
+  const groups = [...Map.groupBy(runs, supersededPath)].map(([path, members]) => ({
+    path: path && withQuery(path, { since: String(earliestTime(members)) }),
+    members,
+  }));
+  const responses = useFetched<string[]>(groups.flatMap(({ path }) => path ?? []));
+  const latest: WorkflowRun[] = [];
+  const errors: string[] = [];
+  for (const { path, members } of groups) {
+    const response: Fetched<string[]> | undefined = path === undefined ? {} : responses.get(path);
+    if (response === undefined) return undefined;
+    const { value, error } = response;
+    const superseded = new Set(value);
+    if (error === undefined) latest.push(...members.filter(({ metadata }) => !superseded.has(metadata.uid)));
+    else errors.push(...members.map(() => error));
+  }
+  return { latest, errors, supersededCount: runs.length - latest.length - errors.length };
+}
+
+function supersededPath({ metadata, spec: { workflowRef, scheduledTime } }: WorkflowRun): string | undefined {
+  if (workflowRef === undefined || scheduledTime === undefined) return undefined;
+  return pathTo("superseded-runs", metadata.namespace ?? "", workflowRef.name);
+}
+
+/** A run that was started manually can have a scheduled time in the future. */
+function earliestTime(runs: readonly WorkflowRun[]): number {
+  const times = runs.flatMap((run) => [scheduledAt(run), parseTime(run.metadata.creationTimestamp) ?? 0]);
+  return Math.max(0, Math.floor(Math.min(...times)));
+}
+
+/** Returns a function that looks up what has changed since a run started, or undefined while that is loading. */
+export function useChangedTemplates(runs: readonly WorkflowRun[]): (run: WorkflowRun) => Fetched<string[]> | undefined {
+  const pathOf = (run: WorkflowRun) => pathTo("changed-templates", run.metadata.namespace ?? "", lookupName(run));
+  const responses = useFetched<string[]>(runs.map(pathOf));
+  return (run) => responses.get(pathOf(run));
+}
