@@ -4,12 +4,14 @@ import { isAlreadyExists } from "#kube/transport.ts";
 import { findRuns } from "#kube/workflow-history.ts";
 import { retrying, retryTimeoutOf } from "#sdk/cluster/retrying.ts";
 import { printable } from "#sdk/text.ts";
+import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
 import { parseTime } from "#util/time.ts";
 import { type BackfillItem, planBackfill, timeAfterRuns } from "#workflows/backfill.ts";
 import type { Entry } from "#workflows/scheduled-run.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { jobsWithSource, neededRuntimes, requireRuntimes } from "../cluster/needed-runtimes.ts";
 import { bareName } from "../cluster/object-name.ts";
+import { readFailureLines } from "../cluster/workflow-failures.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { continuationCommand } from "./continuation.ts";
 import { followRun } from "./follow.ts";
@@ -53,14 +55,21 @@ export async function backfill(argument: string, flags: BackfillFlags, cluster: 
   const needs = await neededRuntimes(jobsWithSource(entry.workflow.spec), async () => undefined);
   await requireRuntimes(needs, new Set(), cluster);
   const work = { entry, items: open, maxActive: maxActiveOf(entry, flags, cluster) };
-  const { failed } = await runAll(work, cluster, (remaining) => {
+
+  function commandFor(remaining: ReadonlySet<BackfillItem>): string {
     const from = items.find((item) => remaining.has(item))?.scheduledTime ?? flags.from;
     const to = items.at(-1)?.scheduledTime ?? from;
-    const command = continuationCommand(name, { ...flags, from, to, rerunBefore }, cluster);
+    return continuationCommand(name, { ...flags, from, to, rerunBefore }, cluster);
+  }
+
+  const failed = await runAll(work, cluster, (remaining) => {
+    const command = commandFor(remaining);
     env.err.write(`The backfill has stopped, but its active runs continue. To resume it, run:\n  ${command}\n`);
   });
-  env.out.write(`${open.length - failed} succeeded, ${failed} failed, ${skipped.length} skipped\n`);
-  return failed === 0 ? exitCodes.succeeded : exitCodes.failed;
+  env.out.write(`${open.length - failed.size} succeeded, ${failed.size} failed, ${skipped.length} skipped\n`);
+  if (failed.size === 0) return exitCodes.succeeded;
+  env.err.write(`After you fix the cause, start new runs for the failed times:\n  ${commandFor(failed)}\n`);
+  return exitCodes.failed;
 }
 
 function maxActiveOf(entry: Entry, { maxActive }: BackfillFlags, { env }: ClusterContext): number {
@@ -78,12 +87,15 @@ function mayOverlap({ spec: { concurrencyPolicy = "Allow" }, workflow: { spec } 
   return concurrencyPolicy === "Allow" && parts.every((part) => part?.concurrency === undefined);
 }
 
-/** @param onStop called with the times that have not succeeded, if the backfill stops early */
+/**
+ * @param onStop called with the times that have not succeeded, if the backfill stops early
+ * @returns the times that have failed
+ */
 async function runAll(
   { entry, items, maxActive }: Work,
   cluster: ClusterContext,
   onStop: (remaining: ReadonlySet<BackfillItem>) => void,
-): Promise<{ readonly failed: number }> {
+): Promise<ReadonlySet<BackfillItem>> {
   const { env } = cluster;
   const stopped = new AbortController();
   const signal = AbortSignal.any([env.interrupted, stopped.signal]);
@@ -105,12 +117,13 @@ async function runAll(
       context.note(`${item.state === "missing" ? "started" : "waiting for"} ${name}`);
       previous = await followRun(name, context);
       if (previous?.status?.phase === "Succeeded") remaining.delete(item);
-      context.note(`[${++finished}/${items.length}] ${name} ${describeEnd(previous)}`);
+      const result = await describeEnd(previous, context);
+      context.note(`[${++finished}/${items.length}] ${name} ${result}`);
     }
   }
 
   await Promise.all(Array.from({ length: maxActive }, () => work().catch((error: unknown) => stopped.abort(error))));
-  if (finished === items.length) return { failed: remaining.size };
+  if (finished === items.length) return remaining;
   onStop(remaining);
   throw signal.reason;
 }
@@ -120,7 +133,15 @@ function ignoreExisting(error: unknown): void {
   if (!isAlreadyExists(error)) throw error;
 }
 
-function describeEnd(run: WorkflowRun | undefined): string {
+async function describeEnd(run: WorkflowRun | undefined, cluster: ClusterContext): Promise<string> {
   if (run === undefined) return "was deleted";
-  return run.status?.phase === "Succeeded" ? "succeeded" : `failed: ${printable(run.status?.message ?? "")}`;
+  if (run.status?.phase === "Succeeded") return "succeeded";
+  // An error here must not stop the backfill.
+  const failures = await readUsedRuns(run, cluster)
+    .then((used) => readFailureLines({ run, used }, cluster))
+    .catch((): string[] => []);
+  const wasInterrupted = ["Stopped", "Terminated", "TimedOut"].includes(run.status?.reason ?? "");
+  const isExplained = failures.length > 0 && !wasInterrupted;
+  const heading = isExplained ? "failed:" : `failed: ${printable(run.status?.message ?? "")}`;
+  return [heading, ...failures].join("\n  ");
 }

@@ -52,6 +52,8 @@ test("a backfill runs three times at once, and repeats only what has not succeed
   const first = await backfill(plane, range);
   expect(first).toMatchObject({ code: 1, peak: 3, summary: "4 succeeded, 1 failed, 0 skipped" });
   expect(first.err).toContain("cannot know about deleted runs");
+  expect(first.out).toMatch(/\] nightly-\S+ failed: \S/);
+  expect(first.err).toContain("failed times:\n  krt workflow backfill nightly --from 2030-03-27T00:01:00Z ");
   await plane.client.of(workflows).patch(named("nightly"), { spec: { outputs: null } });
   expect(await backfill(plane, range)).toMatchObject({ code: 0, summary: "1 succeeded, 0 failed, 4 skipped" });
   await backfill(plane, "--from 2030-03-29 --to 2999-01-01 --rerun");

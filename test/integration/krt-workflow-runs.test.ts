@@ -84,6 +84,7 @@ test("for a scheduled time, a failed Retry offers the backfill that uses the fix
   await deploy("sales", { on: { schedule }, jobs: { load } });
   const backfill = await krt("workflow backfill sales --entry 1 --from 2025-06-01 --to 2025-06-01");
   expect(backfill.code).toBe(1);
+  expect(backfill.out).toContain(" failed:\n  load.0/work (region: south) failed: no rows\n");
 
   await deployFix("sales");
   const { out } = await krt("workflow retry sales@latest --follow");
