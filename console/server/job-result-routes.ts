@@ -17,8 +17,8 @@ import { maxResultRuns } from "../result-limits.ts";
 import type { CallerOf } from "./authentication.ts";
 import { statusOf } from "./live.ts";
 
-/** The archive loads the whole record of each run, so only a few runs are read at a time. */
-const concurrency = 4;
+/** The archive loads the whole record of each run, and one run can have 32 MiB, so only two are read at a time. */
+const concurrency = 2;
 const maxErrorLength = 300;
 
 /** Adds the route that reads the jobs of several runs, because lists of runs do not contain their jobs. */
