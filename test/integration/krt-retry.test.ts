@@ -78,7 +78,8 @@ test("watch, get and explain show a command that approves a gate in a called Wor
   const spec = { jobs: { prod: { "runs-on": "bash", steps: [{ name: "approve", suspend }] } } };
   await cluster.create(workflows, { metadata: { name: "deploy", namespace }, spec });
   await cluster.create(workflowRuns, workflowRun("gated", { deploy: { uses: "deploy" } }));
-  const gate = /deploy\/prod\/approve is waiting for approval: Ship it\?\n +Approvers: anyone.*\n.*one of: yes, no\n.*\n +krt (.*)\n/;
+  const gate =
+    /deploy\/prod\/approve is waiting for approval: Ship it\?\n +Approvers: anyone.*\n.*one of: yes, no\n.*\n +krt (.*)\n/;
   await expect.poll(async () => (await krt("workflow", "get", "gated")).out).toMatch(gate);
   const [, command = ""] = gate.exec((await krt("explain", "wfr", "gated")).out) ?? [];
   const { env, out: watched } = fakeEnvironment();
