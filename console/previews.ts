@@ -30,7 +30,7 @@ export const imageTypeOf = (name: string): string | undefined => imageTypes.get(
 
 export type PreviewKind = "image" | "table" | "text";
 
-/** Any unknown file may be a text, which only its contents can reveal. HTML is shown as text, and is never rendered. */
+/** Only the contents reveal whether an unknown file is text. HTML is shown as text, and is never rendered. */
 export function previewKindOf(name: string): PreviewKind | undefined {
   const extension = extensionOf(name);
   if (imageTypes.has(extension)) return "image";
