@@ -8,6 +8,7 @@ import { createEffects, type EffectsOptions } from "#controllers/workflow-run/ch
 import type { advance } from "#controllers/workflow-run/run/advance.ts";
 import type { Found, ObservedState, Source } from "#controllers/workflow-run/run/context.ts";
 import { mergePatch } from "#kube/json.ts";
+import { silentLogger } from "#kube/silent-logger.ts";
 import { StatusError } from "#kube/transport.ts";
 import {
   all,
@@ -75,7 +76,11 @@ function recordingApi(initial: Objects) {
     workflowRuns: { get: () => workflowOf(objects), ...cache },
     workflowActions: { byIndex: () => all(objects, workflowActions), ...cache },
   } as unknown as Informers;
-  const deps = { client: { of: () => resource }, clock: { now: () => now } } as unknown as ControllerDeps;
+  const deps = {
+    client: { of: () => resource },
+    clock: { now: () => now },
+    logger: silentLogger,
+  } as unknown as ControllerDeps;
   return { deps, informers, write, takeWrites: () => writes.splice(0) };
 }
 
