@@ -1,7 +1,6 @@
 /** The parts of Kubernetes API objects that every kind shares (Kubernetes API conventions, metav1). */
 
-/** A JSON value as the API server stores it. */
-export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
+export type { Json } from "#util/json.ts";
 
 export interface OwnerReference {
   readonly apiVersion: string;

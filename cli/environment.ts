@@ -1,7 +1,7 @@
-import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
 import type { DownloadFiles } from "#sdk/artifacts/download.ts";
 import type { Connection } from "#sdk/cluster/connection.ts";
 import type { CopyFiles } from "#sdk/local-files.ts";
+import type { Cancel, Clock, Logger, Random } from "#system/ports.ts";
 
 /** An output stream, such as standard output or standard error. */
 export interface Output {

@@ -1,6 +1,6 @@
 import { keyOf } from "#api/meta.ts";
 import type { Controller } from "#kube/controller.ts";
-import type { Cancel } from "#kube/ports.ts";
+import type { Cancel } from "#system/ports.ts";
 import { type Archiver, type ArchiveSettings, createArchiver } from "./archive/controller.ts";
 import { trackArchiveIdentity } from "./archive/identity.ts";
 import { createBatchController } from "./batch/controller.ts";

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { createControllers } from "./index.ts";
 

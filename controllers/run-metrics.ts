@@ -2,9 +2,9 @@ import { runFailureReasons } from "#api/reasons.ts";
 import { isTerminal } from "#api/runs.ts";
 import { capacityOf } from "#api/runtimes.ts";
 import { conditionOf } from "#kube/builtin.ts";
-import type { Clock } from "#kube/ports.ts";
 import { by, type Metric, type Shown } from "#process/metrics.ts";
 import { bytes, seconds } from "#process/registry.ts";
+import type { Clock } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";
 import type { Informers } from "./informers.ts";
 

@@ -6,7 +6,7 @@ import type { Condition, KubeObject } from "#api/meta.ts";
 import type { Reason } from "#api/reasons.ts";
 import { defaultGateMessage, hasEnded } from "#api/workflow-phases.ts";
 import { apiVersionOf } from "#kube/builtin.ts";
-import type { Recorder } from "#kube/ports.ts";
+import type { Recorder } from "#kube/recorder.ts";
 import type { ResourceType } from "#kube/resource.ts";
 
 /** A status change that should be reported as a Warning Event. */

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { labels } from "#api/labels.ts";
 import { pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { askStoreAgent } from "./store-agents.ts";
 

@@ -7,12 +7,12 @@ import { noAgentReason } from "#api/upload-api.ts";
 import { readAll } from "#files/bytes.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { statusError } from "#kube/http-status.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";
 import { postOver } from "#sdk/artifacts/http-over.ts";
 import { storeOfPod } from "#stores/descriptors.ts";
+import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 
 /** The number of agents to try for one request. */

@@ -1,7 +1,7 @@
 import { gatewayAddress } from "#api/gateway-api.ts";
 import { configMaps } from "#kube/builtin.ts";
-import { type Clock, type Logger, sleep } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
+import { type Clock, type Logger, sleep } from "#system/ports.ts";
 
 /** Matches the interval at which the gateway checks for a new certificate. */
 const intervalMs = 10_000;

@@ -5,11 +5,11 @@ import { connect } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { takeOver } from "#process/route-upgrades.ts";
 import { tokenOf } from "#serving/access/access.ts";
 import { defaultLimits, type GatewayLimits } from "#serving/limits.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import { type ServeGatewayOptions, serveGateway } from "./server.ts";
 
 const pair = makeCertificate("localhost");

@@ -1,7 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Server as HttpsServer } from "node:https";
 import Fastify, { type FastifyInstance } from "fastify";
-import type { Logger } from "#kube/ports.ts";
 import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { KeyPair } from "#process/http-server.ts";
@@ -11,6 +10,7 @@ import { contextOf, serving } from "#process/server-lifecycle.ts";
 import { evictUnprotected, serverTimeouts } from "#process/server-limits.ts";
 import { failureSender } from "#serving/failures.ts";
 import { defaultLimits, type GatewayLimits, RequestLimiter } from "#serving/limits.ts";
+import type { Logger } from "#system/ports.ts";
 import { corsHeaders, isPreflight } from "./cors.ts";
 
 declare module "fastify" {

@@ -13,9 +13,9 @@ import { apiVersion } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
-import { type Clock, sleep } from "#kube/ports.ts";
 import { type Client, type ListOptions, type ObjectRef, pathOf, type ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound, StatusError } from "#kube/transport.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 
 /** @throws StatusError 404 if the archive does not contain the object */

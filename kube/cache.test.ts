@@ -2,8 +2,8 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { KubeObject } from "#api/meta.ts";
 import { Cache } from "#kube/cache.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 interface Thing extends KubeObject {
   value?: string;

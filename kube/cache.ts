@@ -1,7 +1,7 @@
 import { type KubeObject, keyOf } from "#api/meta.ts";
-import { deepFreeze } from "#kube/json.ts";
-import type { Cancel, Clock, Logger } from "#kube/ports.ts";
 import { WriteLedger, type WritePosition } from "#kube/write-ledger.ts";
+import type { Cancel, Clock, Logger } from "#system/ports.ts";
+import { deepFreeze } from "#util/json-edit.ts";
 
 /**
  * Called for each change. `old` is undefined for an addition, and `next` is undefined for a removal. With selectors, a removal

@@ -1,5 +1,5 @@
-import type { Clock } from "#kube/ports.ts";
 import { type ApiRequest, TransportError } from "#kube/transport.ts";
+import type { Clock } from "#system/ports.ts";
 
 /** The default timeout of a call. */
 const DEFAULT_TIMEOUT_MS = 30_000;

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import type { Cancel, Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 
 /** A client that makes its requests with one user's token. */
 export interface CachedClient {

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { type ControllerOptions, createController } from "#kube/controller.ts";
 import { after, done, fatal, type Outcome, retry } from "#kube/outcome.ts";
-import { sleep } from "#kube/ports.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { sleep } from "#system/ports.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 function setup(reconcile: ControllerOptions["reconcile"], options: Partial<ControllerOptions> = {}) {
   const clock = new VirtualClock();

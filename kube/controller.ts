@@ -1,7 +1,7 @@
 import { type Outcome, retry } from "#kube/outcome.ts";
-import type { BasePorts } from "#kube/ports.ts";
 import { isConflict } from "#kube/transport.ts";
 import { type AddOptions, type QueueStats, WorkQueue } from "#kube/work-queue.ts";
+import type { BasePorts } from "#system/ports.ts";
 
 export interface ControllerOptions extends BasePorts {
   /** For logs and metrics, e.g. `run-ttl`. */

@@ -3,10 +3,10 @@ import { type Event, events } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 function setup() {
   const clock = new VirtualClock();

@@ -1,9 +1,10 @@
 import type { New } from "#api/meta.ts";
-import { backoff } from "#kube/backoff.ts";
 import { type Event, events } from "#kube/builtin.ts";
-import { type Recorder, sleep } from "#kube/ports.ts";
+import type { Recorder } from "#kube/recorder.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { isNotFound, isTransient, StatusError } from "#kube/transport.ts";
+import { backoff } from "#system/backoff.ts";
+import { sleep } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
 
 export interface RecorderOptions extends KubeDeps {

@@ -6,14 +6,14 @@ import { afterEach, expect, test } from "vitest";
 import { type ConfigMap, configMaps, leases } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { type HttpTransportOptions, httpTransport } from "#kube/http-transport.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemClock } from "#kube/system-clock.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
-import { eventually } from "#kube/testing/eventually.ts";
 import { isWatch, RoughServer, sendJson, sendStatus } from "#kube/testing/rough-server.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { isConflict, isNotFound, StatusError, type Transport, TransportError } from "#kube/transport.ts";
+import { systemClock } from "#system/clock.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { eventually } from "#system/testing/eventually.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {

@@ -1,10 +1,10 @@
 import { type Dispatcher, Pool } from "undici";
+import { maxFailureBytes, tooLarge, type WholeAnswer, wholeAnswer } from "#kube/buffered-response.ts";
 import { type CallLimit, callLimit } from "#kube/call-limit.ts";
 import { statusError } from "#kube/http-status.ts";
 import { jsonLines } from "#kube/json-lines.ts";
-import { type BasePorts, sleep } from "#kube/ports.ts";
 import { throughProxy } from "#kube/proxy.ts";
-import { type StreamedAnswer, streamedAnswer } from "#kube/streamed-answer.ts";
+import { type StreamedAnswer, streamedAnswer } from "#kube/streamed-response.ts";
 import type { TlsMaterial } from "#kube/transport.ts";
 import {
   type ApiRequest,
@@ -15,7 +15,7 @@ import {
   TransportError,
 } from "#kube/transport.ts";
 import { warningsIn } from "#kube/warnings.ts";
-import { maxFailureBytes, tooLarge, type WholeAnswer, wholeAnswer } from "#kube/whole-answer.ts";
+import { type BasePorts, sleep } from "#system/ports.ts";
 import { withoutUndefined } from "#util/json.ts";
 
 /** The credentials that identify the client at a given time. */

@@ -4,8 +4,8 @@ import { createClient, listAll } from "#kube/client.ts";
 import { type ApiHandler, memoryTransport } from "#kube/in-process-transport.ts";
 import { limitTransport } from "#kube/limit-transport.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ApiRequest, isGone, TransportError } from "#kube/transport.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 const path = "/api/v1/namespaces/ns/configmaps";
 const map = (name: string): ConfigMap => ({ metadata: { uid: "uid", name, namespace: "ns" }, data: { k: "v" } });

@@ -1,8 +1,8 @@
 import { type CallLimit, callLimit } from "#kube/call-limit.ts";
-import { copyJson } from "#kube/json.ts";
-import type { Clock } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError, type Transport, TransportError } from "#kube/transport.ts";
+import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { copyJson } from "#util/json-edit.ts";
 
 /**
  * An API server in the same process. It reports failures by throwing {@link StatusError}. A {@link TransportError} simulates a

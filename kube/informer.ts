@@ -1,8 +1,8 @@
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { Cache, type CacheReader } from "#kube/cache.ts";
-import type { Clock, Logger, Random } from "#kube/ports.ts";
 import { Reflector, type ReflectorStats } from "#kube/reflector.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
+import type { Clock, Logger, Random } from "#system/ports.ts";
 
 export interface InformerOptions<T extends KubeObject, I extends string> {
   readonly clock: Clock;

@@ -6,8 +6,8 @@ import { createApiServer } from "#apiserver/index.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { createClient, createUserClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 
 const namespace = "default";
 const metadata = { name: "large", namespace };

@@ -9,11 +9,11 @@ import { type ExecCredential, execPlugin } from "#kube/kubeconfig/exec-plugin.ts
 import { impersonationHeaders } from "#kube/kubeconfig/impersonation.ts";
 import { type Entry, type Fields, type Kubeconfig, mergeKubeconfigs, text } from "#kube/kubeconfig/merge.ts";
 import { proxyFor } from "#kube/kubeconfig/proxy-choice.ts";
-import { systemClock } from "#kube/system-clock.ts";
-import { decodeText } from "#kube/text-file.ts";
-import { checkYamlNesting } from "#kube/yaml.ts";
+import { systemClock } from "#system/clock.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { isObject } from "#util/json.ts";
+import { decodeText } from "#util/text-file.ts";
+import { checkYamlNesting } from "#util/yaml-nesting.ts";
 
 /** How to reach a cluster. This is everything that `httpTransport` needs except the clock, randomness and logger. */
 export interface ClusterAccess extends Pick<HttpTransportOptions, "server" | "credentials" | "proxy"> {

@@ -4,12 +4,12 @@ import { type Lease, leases } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { createLeaseElection, type Leadership, type LeaseOptions } from "#kube/lease.ts";
-import { type Clock, sleep } from "#kube/ports.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ApiRequest, TransportError } from "#kube/transport.ts";
+import { type Clock, sleep } from "#system/ports.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 const ref = { namespace: "system", name: "scheduler" };
 

@@ -2,9 +2,9 @@ import type { New } from "#api/meta.ts";
 import { type Lease, leases } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { limitTransport } from "#kube/limit-transport.ts";
-import { sleep } from "#kube/ports.ts";
 import type { Client, KubeDeps, ResourceClient } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
+import { sleep } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
 
 export interface LeaseOptions extends KubeDeps {

@@ -5,11 +5,11 @@ import { afterEach, expect, test } from "vitest";
 import { configMaps } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { RoughServer } from "#kube/testing/rough-server.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {

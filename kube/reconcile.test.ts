@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import { type Reconciler, reconcileObject } from "#kube/reconcile.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 interface Seen {
   readonly phase: string;

@@ -1,9 +1,9 @@
 import type { Outcome } from "#kube/outcome.ts";
 import { byDeadline, done, retry } from "#kube/outcome.ts";
-import type { Clock } from "#kube/ports.ts";
 import { type ReconcileTimer, reconcileTime } from "#kube/reconcile-time.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
-import { type Lanes, runLanes } from "./lanes.ts";
+import type { Clock } from "#system/ports.ts";
+import { type Lanes, runLanes } from "#util/lanes.ts";
 
 /** The result of a pure step over the observed state. */
 export interface Decision<Status, Effect> {

@@ -9,13 +9,13 @@ import { createController } from "#kube/controller.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { createInformer, type InformerOptions } from "#kube/informer.ts";
 import { done } from "#kube/outcome.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemClock } from "#kube/system-clock.ts";
-import { eventually } from "#kube/testing/eventually.ts";
 import { isList, isWatch, RoughServer, sendStatus } from "#kube/testing/rough-server.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure } from "#kube/transport.ts";
+import { systemClock } from "#system/clock.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { eventually } from "#system/testing/eventually.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {

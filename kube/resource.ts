@@ -1,6 +1,6 @@
 import type { KubeList, KubeObject, New, Unnamed, WatchEvent } from "#api/meta.ts";
-import type { BasePorts } from "#kube/ports.ts";
 import type { PatchType, Transport } from "#kube/transport.ts";
+import type { BasePorts } from "#system/ports.ts";
 
 /** Describes a Kubernetes resource type, with the information needed to build its URLs. */
 export interface ResourceType<T extends KubeObject> {

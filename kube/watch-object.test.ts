@@ -4,10 +4,10 @@ import type { WatchEvent } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import { aRun } from "#cli/testing/objects.ts";
 import { createClient } from "#kube/client.ts";
-import { eventually } from "#kube/testing/eventually.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError, type Transport, TransportError } from "#kube/transport.ts";
+import { eventually } from "#system/testing/eventually.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { DeletedError, watchObject } from "./watch-object.ts";
 
 /** The server's responses, in order. A GET receives a Run or an error, and a watch receives events. */

@@ -1,8 +1,8 @@
 import type { KubeObject } from "#api/meta.ts";
-import { backoff } from "#kube/backoff.ts";
-import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import type { Client, ObjectRef, ResourceType } from "#kube/resource.ts";
 import { isGone, isTransient, StatusError } from "#kube/transport.ts";
+import { backoff } from "#system/backoff.ts";
+import { type Clock, type Random, sleep } from "#system/ports.ts";
 
 /** The delay before reopening a watch, in milliseconds. It doubles from the initial value up to the maximum. */
 const firstPauseMs = 100;

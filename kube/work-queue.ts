@@ -1,6 +1,6 @@
-import { Heap } from "#kube/heap.ts";
-import type { Cancel, Clock, Random } from "#kube/ports.ts";
+import type { Cancel, Clock, Random } from "#system/ports.ts";
 import { exponentialDelay } from "#util/backoff.ts";
+import { Heap } from "#util/heap.ts";
 
 export interface WorkQueueOptions {
   readonly clock: Clock;

@@ -1,5 +1,5 @@
 import type { KubeObject } from "#api/meta.ts";
-import type { Cancel, Clock } from "#kube/ports.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 
 /** A point in the order of local writes. */

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { systemRandom } from "#kube/system.ts";
-import { systemClock } from "#kube/system-clock.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ExecutionId, ExecutorUnavailableError, executionKey } from "#runtime/executor-client.ts";
 import { describeExecutorContract } from "#runtime/testing/executor-contract.ts";
 import { SimulatedExecutor, type SimulatedExecutorOptions } from "#runtime/testing/simulated-executor.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
+import { systemRandom } from "#system/adapters.ts";
+import { systemClock } from "#system/clock.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 describeExecutorContract("the simulated executor", async () => {
   const programs = new Map<string, SimulatedProgram>();

@@ -1,5 +1,8 @@
 /** Plain functions over JSON values. A member that is `undefined` counts as absent, as on the wire. */
 
+/** A JSON value. */
+export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
+
 /** Whether a value is a JSON object, and not an array or null. */
 export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import type { Access } from "#kube/access-review.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Requester } from "#kube/requester.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { reviewTimeoutMs, reviewUse } from "./access-review.ts";
 
 const ann: Requester = {

@@ -1,6 +1,6 @@
-import type { Clock, Logger } from "#kube/ports.ts";
 import type { HttpAnswer } from "#process/http-server.ts";
 import type { Metric } from "#process/metrics.ts";
+import type { Clock, Logger } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import {
   MalformedReviewError,

@@ -19,12 +19,12 @@ import {
 } from "#api/resources.ts";
 import type { Access } from "#kube/access-review.ts";
 import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
-import { inSlices } from "#kube/in-slices.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { Requester } from "#kube/requester.ts";
 import { type Client, pathOf, type ResourceType } from "#kube/resource.ts";
 import type { ApiRequest } from "#kube/transport.ts";
+import { inSlices } from "#system/in-slices.ts";
+import type { Clock } from "#system/ports.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 import type { Work } from "#util/work.ts";
 import { reviewCreate, reviewRestore, reviewUse } from "./access-review.ts";

@@ -2,8 +2,8 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { createSummaryClient, listAll } from "#kube/client.ts";
-import { sleep } from "#kube/ports.ts";
 import { countsFor } from "#kube/workflow-history.ts";
+import { sleep } from "#system/ports.ts";
 import { isScheduleNext } from "#workflows/backfill.ts";
 import { type Entry, exclusiveRuns, recordedEntries, unfinishedRunsSelector } from "#workflows/scheduled-run.ts";
 import { type BackfillContext, followRun } from "./follow.ts";

@@ -1,7 +1,7 @@
 import { isBrokenJsonArray, isJson, isJsonArray, itemLines, unixLines } from "#api/item-text.ts";
 import { maxUploadBytes } from "#api/upload-api.ts";
-import { decodeText } from "#kube/text-file.ts";
 import { countItems, type ItemList } from "#sdk/batches/items.ts";
+import { decodeText } from "#util/text-file.ts";
 import type { Environment, Output } from "../environment.ts";
 import { CliError } from "../errors.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import type { LogItem } from "#sdk/logs/logs.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import type { Output } from "../environment.ts";
 import { Capture } from "../testing/capture.ts";
 import { ItemWriter } from "./item-writer.ts";

@@ -1,6 +1,6 @@
-import type { Cancel } from "#kube/ports.ts";
 import type { LogItem } from "#sdk/logs/logs.ts";
 import { printable } from "#sdk/text.ts";
+import type { Cancel } from "#system/ports.ts";
 import type { Environment, Output } from "../environment.ts";
 
 /** The buffer is flushed immediately when it reaches this many characters. */

@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { kinds } from "#api/crd/kinds.ts";
 import { labels } from "#api/labels.ts";
 import { createClient } from "#kube/client.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ApiRequest, StatusError, type Transport } from "#kube/transport.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { examine } from "./examine.ts";
 
 const clock = new VirtualClock();

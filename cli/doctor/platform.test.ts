@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { systemRandom } from "#kube/system.ts";
+import { systemRandom } from "#system/adapters.ts";
 import { loopbackCertificate } from "#tls/certificate.ts";
 import { certificateFindings } from "./platform.ts";
 

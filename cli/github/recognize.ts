@@ -1,5 +1,5 @@
 import { isMap, parseDocument } from "yaml";
-import { checkYamlNesting, YamlNestingError } from "#kube/yaml.ts";
+import { checkYamlNesting, YamlNestingError } from "#util/yaml-nesting.ts";
 import { CliError } from "../errors.ts";
 import type { Target } from "../manifests/github.ts";
 import type { FileDialect } from "../manifests/read.ts";

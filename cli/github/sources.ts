@@ -1,5 +1,5 @@
 /** Reads the actions and the called workflows that a GitHub workflow uses, from its own repository and from others. */
-import { decodeText } from "#kube/text-file.ts";
+import { decodeText } from "#util/text-file.ts";
 import type { ActionDefinition, GithubWorkflow } from "#workflows/github/file/model.ts";
 import { parseAction } from "#workflows/github/file/parse.ts";
 import { type Origin, originOf, parseReference, usedActions } from "#workflows/github/file/references.ts";

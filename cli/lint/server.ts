@@ -4,9 +4,9 @@ import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { admissionWarnings, localAdmission } from "#local/admission.ts";
+import type { Clock, Random } from "#system/ports.ts";
 
 export interface ValidationServer {
   readonly client: Client;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { silentLogger } from "#kube/silent-logger.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import type { Environment } from "../environment.ts";
 import { CliError, errorLines } from "../errors.ts";
 import { fakeEnvironment, fakeFiles } from "../testing/fake-environment.ts";

@@ -1,10 +1,10 @@
 /** Prompts the user to approve gates during `krt local run`. */
 import { asError } from "#kube/outcome.ts";
-import type { Logger } from "#kube/ports.ts";
 import type { Cluster } from "#local/cluster.ts";
 import { printable } from "#sdk/text.ts";
 import { ActionError, type ActionRequest, performAction } from "#sdk/workflows/action-request.ts";
 import { type Gate, watchGates } from "#sdk/workflows/gates.ts";
+import type { Logger } from "#system/ports.ts";
 import { describeGate, gateOutputs } from "../cluster/workflow-gates.ts";
 import type { Environment } from "../environment.ts";
 import type { Display } from "../progress/display.ts";

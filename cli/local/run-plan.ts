@@ -1,11 +1,11 @@
 import type { LogRecord } from "#api/log-record.ts";
 import { Once } from "#api/log-repeats.ts";
-import type { Logger } from "#kube/ports.ts";
-import { sleep } from "#kube/ports.ts";
 import type { Cluster } from "#local/cluster.ts";
 import type { Executions } from "#sdk/cluster/executions.ts";
 import { failuresOf } from "#sdk/workflows/failures.ts";
 import { noneUsed } from "#sdk/workflows/used-runs.ts";
+import type { Logger } from "#system/ports.ts";
+import { sleep } from "#system/ports.ts";
 import { formatDuration } from "#util/duration.ts";
 import { type StepHintDeps, stepHints } from "../advice/step-hints.ts";
 import { batchOfFailure, readErrorLines } from "../batches/errors.ts";

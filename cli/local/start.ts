@@ -1,5 +1,5 @@
-import type { Logger } from "#kube/ports.ts";
 import type { Cluster, ClusterOptions } from "#local/cluster.ts";
+import type { Logger } from "#system/ports.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";

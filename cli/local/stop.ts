@@ -1,4 +1,4 @@
-import { sleep } from "#kube/ports.ts";
+import { sleep } from "#system/ports.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -1,5 +1,5 @@
-import { sleep } from "#kube/ports.ts";
 import type { RunningCluster } from "#local/state/endpoint.ts";
+import { sleep } from "#system/ports.ts";
 import { aborted } from "../aborted.ts";
 import { inCluster } from "../cluster/context.ts";
 import { type AddCommand, duration, withExamples } from "../commands/command.ts";

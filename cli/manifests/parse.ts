@@ -1,8 +1,8 @@
 import { type Document, isAlias, isScalar, LineCounter, type Node, parseAllDocuments, visit } from "yaml";
-import { checkYamlNesting, YamlNestingError } from "#kube/yaml.ts";
 import { keepWritten } from "#sdk/definitions/as-written.ts";
 import { yamlOptions } from "#sdk/definitions/yaml-options.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { checkYamlNesting, YamlNestingError } from "#util/yaml-nesting.ts";
 import { locate, valueAt } from "./locate.ts";
 import { locateText } from "./locate-text.ts";
 import { pastedProblem } from "./pasted.ts";

@@ -1,5 +1,5 @@
-import { decodeText } from "#kube/text-file.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { decodeText } from "#util/text-file.ts";
 import type { InputFiles } from "../environment.ts";
 import { CliError } from "../errors.ts";
 

@@ -1,5 +1,5 @@
 import { type McpServer, WebStandardStreamableHTTPServerTransport } from "@modelcontextprotocol/server";
-import type { Random } from "#kube/ports.ts";
+import type { Random } from "#system/ports.ts";
 import { errorResponse } from "./error-response.ts";
 
 /** Each client can hold a sandbox. */

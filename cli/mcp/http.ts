@@ -8,7 +8,7 @@ import {
   localhostAllowedOrigins,
   validateOriginHeader,
 } from "@modelcontextprotocol/server";
-import type { Random } from "#kube/ports.ts";
+import type { Random } from "#system/ports.ts";
 import { errorResponse } from "./error-response.ts";
 import { type ClientServer, HttpSessions } from "./http-sessions.ts";
 import { NamedSandboxes } from "./named-sandboxes.ts";

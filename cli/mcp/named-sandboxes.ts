@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "#kube/ports.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import { idleTimeoutSeconds, type Sandbox, type SandboxAccess } from "./sandbox.ts";
 
 export const maxNamedSandboxes = 32;

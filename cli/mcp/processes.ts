@@ -1,8 +1,8 @@
 /** The tools that start, read, list and signal background commands. */
 import type { McpServer, ServerContext } from "@modelcontextprotocol/server";
 import { z } from "zod";
-import { type Clock, sleep } from "#kube/ports.ts";
 import type { Sandbox, SessionCommand } from "#sdk/sessions/sandbox.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { shellOf } from "./run-command.ts";
 

@@ -1,8 +1,8 @@
 import { McpServer, type ServerContext } from "@modelcontextprotocol/server";
 import { z } from "zod";
-import type { Clock } from "#kube/ports.ts";
 import { describeWaiting } from "#sdk/sessions/opening.ts";
 import type { Session } from "#sdk/sessions/session.ts";
+import type { Clock } from "#system/ports.ts";
 import { addPortTools } from "./port-tools.ts";
 import { addProcessTools } from "./processes.ts";
 import { reportProgress } from "./progress.ts";

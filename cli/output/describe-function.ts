@@ -1,7 +1,7 @@
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { age } from "#kube/human-duration.ts";
 import { revisionNumber, revisionOf, revisionState, scalingRange } from "#sdk/functions/summary.ts";
+import { age } from "#util/human-duration.ts";
 import { conditionLines, fields, firstLine, identityFields, section, statusFields, table } from "./describe.ts";
 import { sourceOf } from "./describe-run.ts";
 

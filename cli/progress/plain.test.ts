@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { Capture } from "../testing/capture.ts";
 import { aRun, at, aWorkflowRun } from "../testing/objects.ts";
 import { PlainDisplay } from "./plain.ts";

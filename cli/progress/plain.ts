@@ -1,5 +1,5 @@
-import type { Cancel, Clock } from "#kube/ports.ts";
 import { paint } from "#sdk/text.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import type { Output } from "../environment.ts";
 import { type Change, changeLines } from "./changes.ts";
 import type { Display } from "./display.ts";

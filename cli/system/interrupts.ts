@@ -1,4 +1,4 @@
-import type { Cancel } from "#kube/ports.ts";
+import type { Cancel } from "#system/ports.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { defaultGracePeriodMs } from "../grace-periods.ts";
 import { canAsk } from "./ask.ts";

@@ -1,6 +1,6 @@
 import { closeSync, openSync, readFileSync } from "node:fs";
-import type { Logger } from "#kube/ports.ts";
-import { createLogger } from "#kube/system.ts";
+import { createLogger } from "#system/adapters.ts";
+import type { Logger } from "#system/ports.ts";
 import type { LogFile } from "../environment.ts";
 
 /**

@@ -1,10 +1,10 @@
 import { type Static, Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import type { Clock, Random } from "#kube/ports.ts";
 import { failure } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
 import { ActionError, actionErrorStatus, performAction } from "#sdk/workflows/action-request.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import type { Refusal } from "../protocol.ts";
 import { ActionRequest, ActionResult, GateApproval, Permissions } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";

@@ -1,13 +1,13 @@
 /** Streams an artifact from its Pod, for as long as the caller has the permissions to read it. */
 import { PassThrough, type Readable } from "node:stream";
 import { runs, workflowRuns } from "#api/resources.ts";
-import type { Cancel, Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { drained } from "#process/drained.ts";
 import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
 import { ArtifactNotReadableError, createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import type { DownloadFiles, PartialFile } from "#sdk/artifacts/download.ts";
+import type { Cancel, Clock, Random } from "#system/ports.ts";
 import { type Caller, whenAccessEnds } from "./authentication.ts";
 import { notLoggedIn } from "./login.ts";
 import { mayCaller, type ResourceAttributes, reviewPeriodically } from "./permissions.ts";

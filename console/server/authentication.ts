@@ -1,7 +1,7 @@
 import type { FastifyRequest } from "fastify";
 import { withArchive } from "#kube/archive-client.ts";
-import type { Cancel, Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import { tokenExpiredReason } from "../protocol.ts";
 import type { Authenticator, ClusterAccess } from "./authenticator.ts";
 import { type Login, notLoggedIn, tokenExpiry } from "./login.ts";

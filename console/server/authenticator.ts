@@ -1,11 +1,11 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { ClientCache } from "#kube/client-cache.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { userOf } from "#sdk/cluster/user.ts";
 import { findGateway, NoGatewayError } from "#sdk/gateway/address.ts";
 import { Gateway } from "#sdk/gateway/gateway.ts";
+import type { Clock } from "#system/ports.ts";
 import { notLoggedIn, sessionMs, tokenExpiry } from "./login.ts";
 import { reviewMs } from "./permissions.ts";
 

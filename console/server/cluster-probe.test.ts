@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError, type Transport, TransportError } from "#kube/transport.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { ClusterProbe } from "./cluster-probe.ts";
 
 test("pages share one probe, a rejected token counts as a response, and the probe stops with the last page", async () => {

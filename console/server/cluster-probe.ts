@@ -1,5 +1,5 @@
-import type { Cancel, Clock } from "#kube/ports.ts";
 import { StatusError, type Transport } from "#kube/transport.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 
 /** The pause between two probes, in milliseconds. */
 const intervalMs = 3000;

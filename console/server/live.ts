@@ -1,10 +1,10 @@
 import { checkSchema } from "#api/check-schema.ts";
 import { type LogItem, logsGroup, startCursor } from "#api/log-api.ts";
 import type { ApiStatus } from "#api/meta.ts";
-import type { BasePorts, Cancel } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
+import type { BasePorts, Cancel } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { isObject, parseJson } from "#util/json.ts";
 import {

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { EncryptJWT, jwtDecrypt } from "jose";
 import { beforeEach, expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { type Login, sessionMs } from "./login.ts";
 import { type CookieOptions, LoginCookies, type StoredLogin } from "./login-cookies.ts";
 

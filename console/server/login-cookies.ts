@@ -5,8 +5,9 @@
  * default limits all headers of a response to 4 KiB. The console then returns the encrypted tokens in the response body, and the
  * page stores them as overflow cookies. They are useless without the HttpOnly cookie, which holds the ID that they are bound to.
  */
-import type { Clock } from "#kube/ports.ts";
+
 import { failure, StatusError } from "#kube/transport.ts";
+import type { Clock } from "#system/ports.ts";
 import type { OverflowCookie } from "../protocol.ts";
 import type { Login, LoginIdentity } from "./login.ts";
 import { type SealedClaims, seal, unseal } from "./seal.ts";

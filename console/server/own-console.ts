@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
-import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
 import type { Gateway } from "#sdk/gateway/gateway.ts";
+import type { Clock, Random } from "#system/ports.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import { page } from "../assets/page.ts";
 import { assetsOf } from "./assets.ts";
 import { singleUserAuthenticator } from "./authenticator.ts";

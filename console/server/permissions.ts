@@ -1,7 +1,7 @@
 import type { KubeObject, ObjectMeta } from "#api/meta.ts";
-import type { Cancel, Clock } from "#kube/ports.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 
 /** authorization.k8s.io/v1 ResourceAttributes. */

@@ -7,10 +7,10 @@ import { readChangedTemplates, readRevision } from "#controllers/workflow-run/ac
 import { previewRetry, previewSkip } from "#controllers/workflow-run/actions/preview-retry.ts";
 import { readRetryTarget } from "#controllers/workflow-run/actions/read-retry-target.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
-import type { Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { findRuns } from "#kube/workflow-history.ts";
 import { addRoute } from "#process/routes.ts";
+import type { Clock } from "#system/ports.ts";
 import { supersededRuns } from "#workflows/backfill.ts";
 import { PreviewRequest } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";

@@ -1,11 +1,11 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { LogReport } from "#api/gateway/logs.ts";
-import type { Clock, Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
 import { readLogReport } from "#sdk/workflows/read-report.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import type { CallerOf } from "./authentication.ts";
 import type { UserLimits } from "./user-limits.ts";
 

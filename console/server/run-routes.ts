@@ -1,10 +1,10 @@
 import type { FastifyInstance, FastifyReply } from "fastify";
 import { runs } from "#api/resources.ts";
 import { SessionResult } from "#api/sessions/messages.ts";
-import type { Clock, Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
 import { cancelRun } from "#sdk/runs/runs.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import { CancelRequest, FilesRequest, RunPermissions, TestCall, TestCallResult } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
 import { mayCaller } from "./permissions.ts";

@@ -1,9 +1,9 @@
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
-import type { BasePorts } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { KeyPair } from "#process/http-server.ts";
 import { contextOf, useKeyPair } from "#process/server-lifecycle.ts";
 import { evictUnprotected, keepAliveMs, limitConnections, serverTimeouts } from "#process/server-limits.ts";
+import type { BasePorts } from "#system/ports.ts";
 import type { Refusal } from "../protocol.ts";
 import { addActionRoutes } from "./action-routes.ts";
 import { addArchiveRoutes } from "./archive-routes.ts";

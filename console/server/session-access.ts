@@ -8,9 +8,9 @@ import {
   sessionProtocol,
   sessionsGroup,
 } from "#api/session-api.ts";
-import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isNotFound, type MessageSocket, StatusError, TransportError } from "#kube/transport.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import type { ResourceAttributes } from "./permissions.ts";
 
 export interface SessionRef {

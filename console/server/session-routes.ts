@@ -1,8 +1,8 @@
 import type { FastifyInstance } from "fastify";
-import type { Clock, Random } from "#kube/ports.ts";
 import { StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
 import { userOf } from "#sdk/cluster/user.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import { LoginRequest, OverflowCookies, SessionInfo } from "../schemas.ts";
 import { type CallerOf, tokenExpired } from "./authentication.ts";
 import type { Authenticator } from "./authenticator.ts";

@@ -2,12 +2,12 @@ import { beforeEach, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { eventually } from "#kube/testing/eventually.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { eventually } from "#system/testing/eventually.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { type Changes, SharedWatches } from "./shared-watches.ts";
 
 const selection = { resource: "runs", namespace: "default" } as const;

@@ -1,9 +1,9 @@
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { createClient, createSummaryClient } from "#kube/client.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
-import type { BasePorts, Cancel, Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import type { StatusError } from "#kube/transport.ts";
+import type { BasePorts, Cancel, Clock } from "#system/ports.ts";
 import type { Selection, ServerMessage } from "../protocol.ts";
 import { resourceOf } from "../watchable.ts";
 import { requirePermissions, reviewPeriodically } from "./permissions.ts";

@@ -1,8 +1,8 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import type { BasePorts } from "#kube/ports.ts";
 import { StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
+import type { BasePorts } from "#system/ports.ts";
 import { type LoginHandover, loginHandoverName, refreshPath } from "../protocol.ts";
 import { Logins, OverflowCookies } from "../schemas.ts";
 import type { Assets } from "./assets.ts";

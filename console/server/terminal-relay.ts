@@ -7,8 +7,8 @@ import {
   type ServerMessage,
   sessionCloseCodes,
 } from "#api/session-api.ts";
-import type { Cancel, Clock } from "#kube/ports.ts";
 import { type MessageSocket, SocketClosedError, StatusError, TransportError } from "#kube/transport.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { parseJson } from "#util/json.ts";
 import { loginExpiredCode, type TerminalFrame, type TerminalNotice } from "../protocol.ts";

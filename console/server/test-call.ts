@@ -1,10 +1,10 @@
-import type { Clock } from "#kube/ports.ts";
 import { StatusError } from "#kube/transport.ts";
 import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
 import { CallsNotServedError, throughApiServer } from "#sdk/functions/call-routes.ts";
 import { type CallAnswer, type CallRoute, callFunction } from "#sdk/functions/functions.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { NotConnectedError } from "#sdk/gateway/gateway.ts";
+import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { TestCall, TestCallResult } from "../protocol.ts";
 import type { ClusterAccess } from "./authenticator.ts";

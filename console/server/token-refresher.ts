@@ -1,4 +1,4 @@
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import { tokenExpiry } from "./login.ts";
 import type { Tokens } from "./single-sign-on.ts";
 

@@ -1,8 +1,8 @@
 import type { FastifyInstance } from "fastify";
 import { workflows } from "#api/resources.ts";
-import type { Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
+import type { Clock } from "#system/ports.ts";
 import { listedJobs } from "#workflows/git/listed-jobs.ts";
 import { buildGraph } from "#workflows/graph.ts";
 import { plainJobs } from "#workflows/plain/jobs.ts";

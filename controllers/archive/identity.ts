@@ -14,7 +14,7 @@ import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import type { PoolSettings } from "#controllers/runtime-pool/index.ts";
 import { type Lease, leases } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { sleep } from "#kube/ports.ts";
+import { sleep } from "#system/ports.ts";
 import { jsonEqual } from "#util/json.ts";
 import { patchMetadata } from "./protection.ts";
 

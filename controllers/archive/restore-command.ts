@@ -5,9 +5,9 @@ import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";
-import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
 import { apiAccess } from "#process/api-access.ts";
 import { UsageError } from "#process/flags.ts";
+import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";
 import { timestamp } from "#util/time.ts";
 
 const usageError = (message: string) => new UsageError("restore-archive", message);

@@ -1,7 +1,7 @@
 import type { KubeObject } from "#api/meta.ts";
-import type { Logger } from "#kube/ports.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
+import type { Logger } from "#system/ports.ts";
 import { objectFields } from "./fields.ts";
 
 export interface DeletionDeps {

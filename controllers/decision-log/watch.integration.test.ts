@@ -3,8 +3,8 @@ import { functions, runs, runtimes, workflowRuns, workflows } from "#api/resourc
 import type { Archive } from "#archive/port.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { type ControllerSettings, createControllers } from "#controllers/index.ts";
-import { memoryLogger } from "#kube/testing/memory-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { memoryLogger } from "#system/testing/memory-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 
 let world: ActionWorld;

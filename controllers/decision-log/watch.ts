@@ -14,8 +14,8 @@ import {
 import { isTerminal } from "#api/runs.ts";
 import type { Informers } from "#controllers/informers.ts";
 import type { CacheReader } from "#kube/cache.ts";
-import type { Logger } from "#kube/ports.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import type { Logger } from "#system/ports.ts";
 import type { DeletionTracker } from "./deletions.ts";
 import { type LogEntry, objectFields } from "./fields.ts";
 import {

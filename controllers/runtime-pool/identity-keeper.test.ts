@@ -6,11 +6,11 @@ import { clusterRoles, networkPolicies, podDisruptionBudgets, roleBindings, serv
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { contains, createIdentityKeeper } from "./identity-keeper.ts";
 
 const kinds: readonly ResourceType<KubeObject>[] = [

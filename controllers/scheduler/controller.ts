@@ -1,6 +1,6 @@
-import { backoff } from "#kube/backoff.ts";
-import type { Cancel } from "#kube/ports.ts";
 import type { StatusError, TransportError } from "#kube/transport.ts";
+import { backoff } from "#system/backoff.ts";
+import type { Cancel } from "#system/ports.ts";
 import { type CacheDeps, createCaches, objectsOf } from "./caches.ts";
 import { Engine } from "./engine.ts";
 import type { Plugins } from "./framework.ts";

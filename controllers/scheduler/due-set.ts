@@ -1,4 +1,4 @@
-import { Heap } from "#kube/heap.ts";
+import { Heap } from "#util/heap.ts";
 
 interface Position {
   readonly key: string;

@@ -1,4 +1,4 @@
-import { Heap } from "#kube/heap.ts";
+import { Heap } from "#util/heap.ts";
 import type { Share, Turn } from "./shares.ts";
 import { isBefore, type Workload } from "./workload.ts";
 

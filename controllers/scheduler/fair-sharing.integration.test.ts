@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Heap } from "#kube/heap.ts";
+import { Heap } from "#util/heap.ts";
 import { maxOvertaken } from "./engine.ts";
 import { Queue } from "./queue.ts";
 import { makePod, makeRun, makeWorkload, makeWorkspace, type RunOptions } from "./testing/builders.ts";

@@ -4,15 +4,15 @@ import { withKstatus, withoutReconciling } from "#api/kstatus.ts";
 import { runs } from "#api/resources.ts";
 import { withStatus } from "#api/status.ts";
 import type { Informer } from "#kube/informer.ts";
-import { diffMergePatch } from "#kube/json.ts";
-import { type Clock, type Logger, sleep } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isConflict, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 import { withHistory } from "#machines/lib/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
+import { type Clock, type Logger, sleep } from "#system/ports.ts";
 import { exponentialDelay } from "#util/backoff.ts";
+import { diffMergePatch } from "#util/json-edit.ts";
 import { schedulerObservers } from "./observe.ts";
 import type { Task, WriteResult } from "./task.ts";
 

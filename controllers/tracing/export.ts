@@ -5,7 +5,7 @@ import { BatchSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
-import type { Logger } from "#kube/ports.ts";
+import type { Logger } from "#system/ports.ts";
 import { type SpanTree, spansOf } from "./spans.ts";
 
 /**

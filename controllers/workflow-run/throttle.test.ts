@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { sleep } from "#kube/ports.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { sleep } from "#system/ports.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { createThrottle, expectingMs, maxPauseMs, maxThrottledMs, quietMs, type WideRun } from "./throttle.ts";
 
 /** Returns a wide run whose first request took 10 ms, and whose later requests each took `requestMs`. */

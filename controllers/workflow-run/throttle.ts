@@ -12,7 +12,7 @@
  * With a plain priority limiter, even one that allows a single request, a small run takes twice as long beside a wide run.
  */
 
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import { effectsAtOnce } from "./children/effects.ts";
 
 /** A small run that has made no progress for this long has ended, or is executing a long step. */

@@ -12,10 +12,10 @@ import {
 import { referenceReviewsPath } from "#api/archive-references.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { age } from "#kube/human-duration.ts";
 import { compileJsonPath } from "#kube/json-path.ts";
-import type { Clock } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
+import type { Clock } from "#system/ports.ts";
+import { age } from "#util/human-duration.ts";
 import { isObject } from "#util/json.ts";
 import { groups } from "../groups.ts";
 import { parseArchiveQuery } from "./query.ts";

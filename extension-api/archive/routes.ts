@@ -1,7 +1,7 @@
 import { archiveRoot } from "#api/archive-api.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
+import type { Clock } from "#system/ports.ts";
 import { groups } from "../groups.ts";
 import type { Api } from "../server/https-server.ts";
 import { single } from "../server/log-routes.ts";

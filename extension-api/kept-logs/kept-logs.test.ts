@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { labels } from "#api/labels.ts";
 import { encodeRecord } from "#api/log-record.ts";
 import { pods } from "#kube/builtin.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import type { AgentLog, LogLine } from "../logs/ports.ts";
 import { keptLogs } from "./kept-logs.ts";

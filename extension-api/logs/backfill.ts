@@ -1,5 +1,5 @@
 import type { RecordLine } from "#api/record-line.ts";
-import type { Cancel, Clock } from "#kube/ports.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import type { LogPosition, PodPosition } from "./cursor.ts";
 import { isInCopy, type LogSources, openCopy } from "./open-log.ts";
 import type { AgentLog } from "./ports.ts";

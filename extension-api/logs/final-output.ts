@@ -1,4 +1,4 @@
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import { clockSkewMs } from "./view.ts";
 import type { Wakeup } from "./wakeup.ts";
 

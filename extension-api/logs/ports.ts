@@ -1,5 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
-import type { Cancel } from "#kube/ports.ts";
+import type { Cancel } from "#system/ports.ts";
 
 /** The ports of the log service. The adapters handle positions and Pods, and the service handles records and Runs. */
 

@@ -1,8 +1,8 @@
 import { causes } from "#api/causes.ts";
 import type { LogItem } from "#api/log-api.ts";
 import type { RecordLine } from "#api/record-line.ts";
-import type { Cancel, Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { Backfill } from "./backfill.ts";
 import { type LogPosition, start } from "./cursor.ts";

@@ -1,5 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
-import type { Cancel } from "#kube/ports.ts";
+import type { Cancel } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";
 import { runKey } from "./cursor.ts";
 import type { Runs } from "./ports.ts";

@@ -1,5 +1,5 @@
-import { backoff } from "#kube/backoff.ts";
-import { type BasePorts, type Cancel, sleep } from "#kube/ports.ts";
+import { backoff } from "#system/backoff.ts";
+import { type BasePorts, type Cancel, sleep } from "#system/ports.ts";
 import { PodGoneError, type PodId } from "../logs/ports.ts";
 import { Wakeup } from "../logs/wakeup.ts";
 import { After } from "./after.ts";

@@ -1,4 +1,4 @@
-import type { Cancel } from "#kube/ports.ts";
+import type { Cancel } from "#system/ports.ts";
 import {
   type AgentLog,
   type LogBatch,

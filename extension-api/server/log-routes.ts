@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { logsRoot, logsVersion, streamType } from "#api/log-api.ts";
-import type { Clock, Logger } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import type { Clock, Logger } from "#system/ports.ts";
 import { groups } from "../groups.ts";
 import { badRequest } from "../logs/errors.ts";
 import { logRequest } from "../logs/route.ts";

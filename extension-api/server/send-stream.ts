@@ -1,4 +1,4 @@
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import type { Lines } from "../logs/items.ts";
 
 /** A reader that consumes nothing for this many milliseconds while data is pending is disconnected. */

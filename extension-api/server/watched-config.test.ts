@@ -3,10 +3,10 @@ import { configMaps } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemClock } from "#kube/system-clock.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { systemClock } from "#system/clock.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { parseRequestHeaders, type RequestHeaders, requestHeaderConfig } from "./request-header.ts";
 import { watchRequestHeaders } from "./watched-config.ts";
 

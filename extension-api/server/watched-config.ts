@@ -1,7 +1,7 @@
 import { type ConfigMap, configMaps } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
-import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
+import type { Clock, Logger, Random } from "#system/ports.ts";
 import { parseRequestHeaders, type RequestHeaders, requestHeaderConfig } from "./request-header.ts";
 
 /**

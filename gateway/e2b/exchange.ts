@@ -5,8 +5,8 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:
 import type { TSchema } from "@sinclair/typebox";
 import { checkSchema } from "#api/check-schema.ts";
 import type { Infer } from "#api/contract.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { BodyShare, ByteBudget } from "#process/byte-budget.ts";
+import type { Clock } from "#system/ports.ts";
 import { isObject, jsonProblem, parseJson as parseJsonText } from "#util/json.ts";
 import { httpError } from "./errors.ts";
 

@@ -4,9 +4,9 @@
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { Logger } from "#kube/ports.ts";
 import { ByteBudget } from "#process/byte-budget.ts";
 import type { HttpServer } from "#process/http-server.ts";
+import type { Logger } from "#system/ports.ts";
 import { type ListenerOptions, listen } from "../ports/listener.ts";
 import { isWebSocket } from "../ports/proxy.ts";
 import { isRpc, sendRpcError } from "./connect-protocol.ts";

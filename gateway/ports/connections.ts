@@ -12,11 +12,11 @@ import { runs } from "#api/resources.ts";
 import { maxSessionMessageBytes } from "#api/session-api.ts";
 import { portProtocol } from "#api/session-ports.ts";
 import { connectPort } from "#kube/port-stream.ts";
-import type { Cancel, Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { messageSocket } from "#kube/web-socket.ts";
 import { Memo } from "#serving/access/memo.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 
 /** Shorter than the keep-alive timeouts of most servers, in milliseconds. An open connection keeps its session from idling. */

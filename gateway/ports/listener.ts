@@ -2,10 +2,10 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { Socket } from "node:net";
-import type { Logger } from "#kube/ports.ts";
 import { routeUpgrades } from "#process/route-upgrades.ts";
 import { contextOf, type KeyPair, serving } from "#process/server-lifecycle.ts";
 import { evictUnprotected, serverTimeouts } from "#process/server-limits.ts";
+import type { Logger } from "#system/ports.ts";
 import { isWebSocket } from "./proxy.ts";
 
 const maxConnections = 2000;

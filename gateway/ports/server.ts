@@ -6,10 +6,10 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { addressOf, type PortSite } from "#agent-link/port-urls.ts";
 import { failureHeader } from "#api/gateway-api.ts";
-import type { Logger } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import type { HttpServer } from "#process/http-server.ts";
+import type { Logger } from "#system/ports.ts";
 import { authorize } from "./authorize.ts";
 import { PortConnections, type PortConnectionsDeps } from "./connections.ts";
 import { requestHeaders, splitToken } from "./headers.ts";

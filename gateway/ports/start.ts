@@ -1,6 +1,6 @@
-import type { Logger } from "#kube/ports.ts";
 import { followKeyPair, readKeyPair } from "#process/certificate-files.ts";
 import { lingerMs } from "#process/server-limits.ts";
+import type { Logger } from "#system/ports.ts";
 import type { PortConnectionsDeps } from "./connections.ts";
 import type { PortServerFlags } from "./flags.ts";
 import { servePorts } from "./server.ts";

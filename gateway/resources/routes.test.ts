@@ -5,12 +5,12 @@ import { text } from "node:stream/consumers";
 import Fastify from "fastify";
 import { expect, onTestFinished, test } from "vitest";
 import { httpTransport } from "#kube/http-transport.ts";
-import { silentLogger as logger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure } from "#kube/transport.ts";
 import { failureSender } from "#serving/failures.ts";
 import { defaultLimits } from "#serving/limits.ts";
+import { silentLogger as logger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { Callers } from "../tasks/callers.ts";
 import { addResourceRoutes } from "./routes.ts";
 

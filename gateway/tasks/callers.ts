@@ -1,8 +1,8 @@
 import { createClient } from "#kube/client.ts";
 import { type CachedClient, ClientCache } from "#kube/client-cache.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import type { Transport } from "#kube/transport.ts";
+import type { Clock } from "#system/ports.ts";
 
 /** Opens a connection to the API server with a caller's token. */
 export type ConnectAs = (token: string) => Transport;

@@ -5,9 +5,9 @@ import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { createClient } from "#kube/client.ts";
 import { type ApiHandler, memoryTransport } from "#kube/in-process-transport.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { Callers } from "./callers.ts";
 import { addTaskRoutes } from "./routes.ts";
 

@@ -6,7 +6,6 @@ import { IdempotencyHeaders, RunRequest, Task, WaitQuery } from "#api/gateway/ta
 import type { Run } from "#api/kinds/run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { withArchive } from "#kube/archive-client.ts";
-import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { watchObject } from "#kube/watch-object.ts";
@@ -18,6 +17,7 @@ import { cancelRun, hasEnded } from "#sdk/runs/runs.ts";
 import { taskOf } from "#sdk/tasks/task.ts";
 import { tokenOf } from "#serving/access/access.ts";
 import { authorizationOf } from "#serving/access/credentials.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import { formatDuration, parseDuration } from "#util/duration.ts";
 import type { Callers } from "./callers.ts";
 import { submit } from "./submit.ts";

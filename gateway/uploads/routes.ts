@@ -1,9 +1,9 @@
 import type { FastifyInstance } from "fastify";
 import { UploadRequest, UploadResponse } from "#api/upload-api.ts";
-import type { Clock } from "#kube/ports.ts";
 import { addRoute } from "#process/routes.ts";
 import { requestUpload } from "#sdk/source/upload.ts";
 import { tokenOf } from "#serving/access/access.ts";
+import type { Clock } from "#system/ports.ts";
 import type { Callers } from "../tasks/callers.ts";
 
 /**

@@ -2,9 +2,9 @@ import { Type } from "@sinclair/typebox";
 import { Closed, type Infer, Text } from "#api/contract.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { Enum } from "#api/schema.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isAlreadyExists, isOverQuota, isTransient, StatusError } from "#kube/transport.ts";
+import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { type Delivery, decideDelivery } from "./delivery.ts";
 

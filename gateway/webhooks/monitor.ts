@@ -1,5 +1,5 @@
-import type { Clock, Logger } from "#kube/ports.ts";
 import { by, type Metric } from "#process/metrics.ts";
+import type { Clock, Logger } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { clip } from "#util/text.ts";
 import type { DeliveryResult } from "./deliver.ts";

@@ -1,6 +1,6 @@
-import type { Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { UsageError } from "#process/flags.ts";
+import type { Clock } from "#system/ports.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 
 /** The limits of one replica for each sender. */

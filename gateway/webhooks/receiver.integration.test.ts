@@ -1,8 +1,8 @@
 import { EventEmitter, once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient } from "#kube/client.ts";
-import { silentLogger as logger } from "#kube/silent-logger.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { silentLogger as logger } from "#system/silent-logger.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { begin } from "#test/support/raw-request.ts";
 import { DeliveryMonitor } from "./monitor.ts";
 import { serveReceiver } from "./receiver.ts";

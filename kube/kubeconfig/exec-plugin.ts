@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { statSync } from "node:fs";
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { isObject } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";

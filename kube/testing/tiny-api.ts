@@ -1,8 +1,8 @@
 import type { KubeObject } from "#api/meta.ts";
 import type { ApiHandler } from "#kube/in-process-transport.ts";
-import { copyJson, deepFreeze, mergePatch } from "#kube/json.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { isObject } from "#util/json.ts";
+import { copyJson, deepFreeze, mergePatch } from "#util/json-edit.ts";
 
 interface Recorded {
   readonly version: number;

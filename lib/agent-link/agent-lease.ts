@@ -7,9 +7,9 @@ import type { RunEndpoint } from "#api/kinds/run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { leases } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { type Clock, type Logger, sleep } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict } from "#kube/transport.ts";
+import { type Clock, type Logger, sleep } from "#system/ports.ts";
 import type { AgentPod } from "./port.ts";
 
 /** How often an agent checks its Lease, and how soon it tries again after a failure, in milliseconds. */

@@ -1,9 +1,9 @@
 /** The keys of the components that call agents. Each component has a ConfigMap with a `FINGERPRINT EXPIRY` entry per replica. */
 
 import { configMaps } from "#kube/builtin.ts";
-import { type Clock, sleep } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { type CallerName, callerNames, type Installation } from "./port.ts";
 

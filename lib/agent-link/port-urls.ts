@@ -13,9 +13,9 @@ import {
   portTokenParameter,
   reservedPortMessage,
 } from "#api/session-ports.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import type { Clock } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
 import { sessionAgent } from "./session-agent.ts";
 

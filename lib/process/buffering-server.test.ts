@@ -2,9 +2,9 @@ import { Agent, request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { type Certificate, makeCertificate } from "#kube/testing/certificates.ts";
-import { eventually } from "#kube/testing/eventually.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { eventually } from "#system/testing/eventually.ts";
 import { begin } from "#test/support/raw-request.ts";
 import { type BufferingServerOptions, bodyOf, type RetiringServer, serveBuffering } from "./buffering-server.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { expiryWarning, warnBeforeMs, warnOfExpiry } from "./certificate-expiry.ts";
 
 const use = { of: "the webhook", without: "nothing can be created" };

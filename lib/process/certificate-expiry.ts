@@ -1,4 +1,5 @@
-import { type Clock, type Recorder, sleep } from "#kube/ports.ts";
+import type { Recorder } from "#kube/recorder.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
 
 /** How long before a certificate expires the warnings begin. It allows time to plan the change. */

@@ -2,11 +2,11 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
-import { eventually } from "#kube/testing/eventually.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import type { KeyPair } from "#process/http-server.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { eventually } from "#system/testing/eventually.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { expiryOf, followKeyPair, readKeyPair } from "./certificate-files.ts";
 
 let directory: string;

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { type Clock, type Logger, sleep } from "#kube/ports.ts";
+import { type Clock, type Logger, sleep } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
 import type { KeyPair } from "./http-server.ts";
 

@@ -1,5 +1,5 @@
-import type { Cancel } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import type { Cancel } from "#system/ports.ts";
 
 const tooMany = (message: string) => new StatusError(failure(429, "TooManyRequests", message), 1000);
 

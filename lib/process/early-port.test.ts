@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { silentLogger as logger } from "#kube/system.ts";
+import { silentLogger as logger } from "#system/adapters.ts";
 import { openEarly } from "./early-port.ts";
 import { serveHttp } from "./http-server.ts";
 

@@ -1,8 +1,8 @@
 import { Agent, request as httpRequest } from "node:http";
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { eventually } from "#kube/testing/eventually.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { eventually } from "#system/testing/eventually.ts";
 import { begin } from "#test/support/raw-request.ts";
 import { type HttpServer, type Routes, type ServeOptions, serveHttp } from "./http-server.ts";
 

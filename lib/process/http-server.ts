@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
-import type { Logger } from "#kube/ports.ts";
 import { type HttpServer, type KeyPair, serving } from "#process/server-lifecycle.ts";
+import type { Logger } from "#system/ports.ts";
 import type { EarlyPort } from "./early-port.ts";
 import { evictUnprotected, keepAliveMs, serverTimeouts, slowestReaderMs } from "./server-limits.ts";
 

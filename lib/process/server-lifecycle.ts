@@ -4,7 +4,7 @@ import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout } from "node:timers/promises";
 import { Server as TlsServer } from "node:tls";
-import type { Logger } from "#kube/ports.ts";
+import type { Logger } from "#system/ports.ts";
 import { connectionsEnd, limitConnections } from "./server-limits.ts";
 
 export const contextOf = ({ cert, key, clientCa }: KeyPair) => ({

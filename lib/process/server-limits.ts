@@ -2,7 +2,7 @@ import type { Server, ServerOptions, ServerResponse } from "node:http";
 import type { Server as TlsServer } from "node:https";
 import type { Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
-import type { Logger } from "#kube/ports.ts";
+import type { Logger } from "#system/ports.ts";
 
 /**
  * How long kruntimes servers keep an idle connection, in milliseconds. An API server keeps its connections for 90 seconds, and

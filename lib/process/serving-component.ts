@@ -1,6 +1,6 @@
 import { createRecorder } from "#kube/events.ts";
 import type { Client } from "#kube/resource.ts";
-import { createLogger, systemClock, systemRandom } from "#kube/system.ts";
+import { createLogger, systemClock, systemRandom } from "#system/adapters.ts";
 import { apiAccess } from "./api-access.ts";
 import { type CertificateUse, warnOfExpiry } from "./certificate-expiry.ts";
 import { expiryOf, followKeyPair, readKeyPair } from "./certificate-files.ts";

@@ -1,4 +1,4 @@
-import type { Logger } from "#kube/ports.ts";
+import type { Logger } from "#system/ports.ts";
 
 /**
  * The time limit for a graceful shutdown. Together with the Deployments' preStop hook (5 seconds), it is less than their grace

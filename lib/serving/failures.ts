@@ -1,8 +1,8 @@
 import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
 import { failureHeader } from "#api/gateway-api.ts";
-import type { Logger } from "#kube/ports.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import { DeletedError } from "#kube/watch-object.ts";
+import type { Logger } from "#system/ports.ts";
 import type { GatewayLimits } from "./limits.ts";
 
 /**

@@ -1,7 +1,7 @@
-import type { Cancel } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { announcedBytes, type BodyHeaders, ByteBudget } from "#process/byte-budget.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
+import type { Cancel } from "#system/ports.ts";
 
 /** The limits of one replica. One user can use at most half of `requests` and of `allBodiesBytes`. */
 export interface GatewayLimits {

@@ -1,4 +1,4 @@
-import type { Clock, Random } from "#kube/ports.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import type { Store, StoreOwner } from "./port.ts";
 
 export interface StoreDeps {

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
 import { uploadPartBytes } from "#api/upload-api.ts";
 import { readAll } from "#files/bytes.ts";
-import { systemRandom as random } from "#kube/system.ts";
+import { systemRandom as random } from "#system/adapters.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "./port.ts";
 import { only } from "./streams.ts";
 import { createMemoryStore, memoryVolume } from "./testing/memory-store.ts";

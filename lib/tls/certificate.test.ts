@@ -3,8 +3,8 @@ import { request } from "node:https";
 import { afterEach, expect, test } from "vitest";
 import { type HttpListener, listen } from "#apiserver/http/listener.ts";
 import { textAnswer } from "#apiserver/http/message.ts";
-import { systemClock } from "#kube/system-clock.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { systemClock } from "#system/clock.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { isFresh, loopbackCertificate } from "./certificate.ts";
 
 const now = Date.parse("2026-06-01T00:00:00Z");

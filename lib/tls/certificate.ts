@@ -1,5 +1,5 @@
 import { generateKeyPairSync, sign, X509Certificate } from "node:crypto";
-import type { Random } from "#kube/ports.ts";
+import type { Random } from "#system/ports.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { bits, boolean, context, integer, octets, oid, sequence, set, utcTime, utf8 } from "./der.ts";
 

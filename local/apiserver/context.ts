@@ -1,4 +1,4 @@
-import type { Clock, Random } from "#kube/ports.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import type { AdmissionRule, MutationRule } from "./admission.ts";
 import type { Registry } from "./registry.ts";
 import type { Change, Storage, StorageKey } from "./storage.ts";

@@ -1,5 +1,5 @@
-import { copyJson, JsonLimitError } from "#kube/json.ts";
 import type { StatusError } from "#kube/transport.ts";
+import { copyJson, JsonLimitError } from "#util/json-edit.ts";
 import { badRequest, invalidOptions, requestTooLarge } from "./errors.ts";
 import { notSupported } from "./field-errors.ts";
 import { isObject, type JsonObject } from "./json.ts";

@@ -1,5 +1,5 @@
-import { type Clock, sleep } from "#kube/ports.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { forbiddenRequest, internalError, modified, tooManyRequests } from "./errors.ts";
 import type { Verb } from "./routes.ts";
 import type { Target, UserInfo } from "./types.ts";

@@ -1,7 +1,7 @@
 /** Plain JSON values: the only thing the server stores. */
 
-import { getOwn, setOwn } from "#kube/json.ts";
 import { isObject } from "#util/json.ts";
+import { getOwn, setOwn } from "#util/json-edit.ts";
 
 export { isObject };
 

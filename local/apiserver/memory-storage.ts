@@ -1,4 +1,4 @@
-import { deepFreeze } from "#kube/json.ts";
+import { deepFreeze } from "#util/json-edit.ts";
 import { partitionPoint } from "#util/partition-point.ts";
 import { SortedNames } from "./sorted-names.ts";
 import { type Change, compareNamespaces, type Storage, type StorageKey } from "./storage.ts";

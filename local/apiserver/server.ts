@@ -1,7 +1,7 @@
 import type { ApiHandler } from "#kube/in-process-transport.ts";
-import type { Clock, Random } from "#kube/ports.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { TransportError } from "#kube/transport.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import type { AdmissionRule, MutationRule } from "./admission.ts";
 import { createBackground } from "./background.ts";
 import type { ChangeListener, Context } from "./context.ts";

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "#kube/ports.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import type { Match } from "./selectors/match.ts";
 import type { Change } from "./storage.ts";
 import type { StoredObject } from "./types.ts";

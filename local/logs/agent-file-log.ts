@@ -1,6 +1,6 @@
 import { linePrefix } from "#api/log-record.ts";
 import type { AgentLog, LogBatch, Newest, Position } from "#extension-api/logs/ports.ts";
-import type { Cancel } from "#kube/ports.ts";
+import type { Cancel } from "#system/ports.ts";
 import { FileLog, type FileLogOptions } from "./line-file.ts";
 
 /** The log of an agent that this machine keeps in a file. */

@@ -1,6 +1,6 @@
 import { RecordLine } from "#api/record-line.ts";
 import { type LogBatch, type LogLine, type Position, PositionLostError } from "#extension-api/logs/ports.ts";
-import type { Cancel } from "#kube/ports.ts";
+import type { Cancel } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";
 
 /**

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { encodeRecord } from "#api/log-record.ts";
 import { parseLogQuery } from "#extension-api/logs/query.ts";
 import { createLogService } from "#extension-api/logs/service.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { timestamp } from "#util/time.ts";
 import { FileLines } from "../node/file-lines.ts";
 import { AgentFileLog } from "./agent-file-log.ts";

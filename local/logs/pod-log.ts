@@ -1,7 +1,7 @@
 import type { PodLogRoute } from "#apiserver/http/front.ts";
 import { pods } from "#kube/builtin.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
+import type { Clock } from "#system/ports.ts";
 import type { NodeLayout } from "../node/layout.ts";
 import type { PodLogs } from "../node/pod-logs.ts";
 import { FileLog } from "./line-file.ts";

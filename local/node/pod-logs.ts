@@ -1,6 +1,6 @@
 import type { LogRecord } from "#api/log-record.ts";
 import { recordsOf } from "#api/record-line.ts";
-import type { Cancel } from "#kube/ports.ts";
+import type { Cancel } from "#system/ports.ts";
 
 /** Appends to logs; the adapter is `file-lines.ts`. */
 export interface LineFiles {

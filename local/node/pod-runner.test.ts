@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { PodRunner } from "./pod-runner.ts";
 import type { Process, Processes, StartRequest } from "./processes.ts";
 

@@ -1,6 +1,6 @@
 import type { ContainerStatus } from "#kube/builtin.ts";
 import { asError } from "#kube/outcome.ts";
-import type { Cancel, Clock, Logger } from "#kube/ports.ts";
+import type { Cancel, Clock, Logger } from "#system/ports.ts";
 import { exponentialDelay } from "#util/backoff.ts";
 import { timestamp } from "#util/time.ts";
 import type { ContainerPlan } from "./pod-plan.ts";

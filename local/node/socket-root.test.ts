@@ -1,6 +1,6 @@
 import { existsSync, realpathSync, rmSync, symlinkSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { folderOf } from "#test/support/folders.ts";
 import { nodeLayout } from "./layout.ts";
 import { openSocketRoot, SocketRootError } from "./socket-root.ts";

@@ -1,7 +1,7 @@
 /** Adapter: gives a state directory a path that is short enough for the Unix sockets inside it. */
 import { createHash } from "node:crypto";
 import { lstatSync, lutimesSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import { tryOrUndefined, unlessErrno } from "#util/fallback.ts";
 import { maxSocketRoot } from "./layout.ts";
 

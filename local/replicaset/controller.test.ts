@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { setup } from "#apiserver/testing/setup.ts";
 import { type Pod, type PodStatus, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { createReplicaSetController } from "./controller.ts";
 import { deletionCostAnnotation } from "./rank.ts";
 

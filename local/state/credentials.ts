@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { Random } from "#kube/ports.ts";
+import type { Random } from "#system/ports.ts";
 import { type Certificate, isFresh, loopbackCertificate } from "#tls/certificate.ts";
 import { readText, writePrivate } from "./files.ts";
 import type { StateLayout } from "./layout.ts";

@@ -8,7 +8,7 @@ import { bearerCheck } from "#apiserver/http/bearer.ts";
 import { jsonAnswer, textAnswer } from "#apiserver/http/message.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
-import { silentLogger, systemClock, systemRandom } from "#kube/system.ts";
+import { silentLogger, systemClock, systemRandom } from "#system/adapters.ts";
 import { runningCluster, writeEndpoint } from "./endpoint.ts";
 import { type ClusterState, openState, type StorageChoice } from "./state.ts";
 

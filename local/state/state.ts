@@ -8,7 +8,7 @@ import { openDatabase, soon } from "#apiserver/sqlite/database.ts";
 import { lockState } from "#apiserver/sqlite/lock.ts";
 import { fileReserve } from "#apiserver/sqlite/reserve.ts";
 import { createSqliteStorage, type DurableStorage } from "#apiserver/sqlite/sqlite-storage.ts";
-import type { Clock, Random } from "#kube/ports.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import { type Credentials, credentialsOf } from "./credentials.ts";
 import { readEndpoint, writeEndpoint } from "./endpoint.ts";
 import { writePrivate } from "./files.ts";

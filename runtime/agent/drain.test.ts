@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { namespaces, type Pod, pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ApiRequest, failure, StatusError, TransportError } from "#kube/transport.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { createDrain } from "./drain.ts";
 
 const drainMs = 60_000;

@@ -1,6 +1,6 @@
 import { namespaces, pods } from "#kube/builtin.ts";
-import { sleep } from "#kube/ports.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
+import { sleep } from "#system/ports.ts";
 import type { Agent } from "./agent.ts";
 import type { AgentDeps } from "./deps.ts";
 

@@ -1,4 +1,3 @@
-import { type Clock, sleep } from "#kube/ports.ts";
 import {
   type ExecuteRequest,
   type ExecutionExit,
@@ -6,6 +5,7 @@ import {
   type ExecutorClient,
   ExecutorUnavailableError,
 } from "#runtime/executor-client.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { exponentialDelay } from "#util/backoff.ts";
 
 export interface CallOptions {

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { chmod, rm } from "node:fs/promises";
 import type { Server } from "node:http";
-import { type Clock, type Logger, sleep } from "#kube/ports.ts";
+import { type Clock, type Logger, sleep } from "#system/ports.ts";
 import type { AgentAddress } from "./services/agent-address.ts";
 
 /** The delay before retrying a port that is in use. */

@@ -5,7 +5,6 @@ import { openSystemFiles, SystemFiles } from "#files/system-files.ts";
 import { systemTrees } from "#files/system-trees.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
-import { createLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { apiAccess } from "#process/api-access.ts";
 import type { EarlyPort } from "#process/early-port.ts";
 import { type ServeOptions, serveHttp } from "#process/http-server.ts";
@@ -24,6 +23,7 @@ import { cachingReader, systemReferences } from "#runtime/references/system-refe
 import { createSystemGit, removeLeftClones } from "#runtime/source/system-git.ts";
 import { countedStore, type StoreErrors } from "#stores/counted.ts";
 import { openStore } from "#stores/drivers.ts";
+import { createLogger, systemClock, systemRandom } from "#system/adapters.ts";
 import { type Agent, createAgent } from "./agent.ts";
 import { createArtifactServer } from "./artifacts/artifact-server.ts";
 import { listenForArtifacts } from "./artifacts/artifact-server-http.ts";

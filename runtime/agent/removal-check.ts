@@ -1,7 +1,7 @@
 import { isMarkedForRemoval, podCheckMs } from "#api/retirement.ts";
 import { pods } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { sleep } from "#kube/ports.ts";
+import { sleep } from "#system/ports.ts";
 import type { AgentDeps } from "./deps.ts";
 
 const askAgainMs = 250;

@@ -1,4 +1,4 @@
-import { type Clock, type Random, sleep } from "#kube/ports.ts";
+import { type Clock, type Random, sleep } from "#system/ports.ts";
 import { exponentialDelay } from "#util/backoff.ts";
 
 export interface RetryDeps {

@@ -5,7 +5,6 @@ import { runLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
 import { prepareRun } from "#files/runs.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { type CollectRequest, collectArtifacts } from "#runtime/artifacts/collect.ts";
 import { contentTypeOf } from "#runtime/artifacts/content-type.ts";
 import { type ArtifactLimits, defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
@@ -14,6 +13,7 @@ import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { ArtifactInvalidError, StoreUnavailableError } from "#stores/port.ts";
 import { faultyFiles } from "#stores/testing/faulty-files.ts";
 import { createMemoryStore, memoryVolume } from "#stores/testing/memory-store.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 
 const layout = runLayout("/workspace", { runUid: "u1", attempt: 1 });
 const dir = layout.artifacts;

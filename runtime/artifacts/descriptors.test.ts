@@ -5,12 +5,12 @@ import { afterAll, expect, test } from "vitest";
 import { runLayout } from "#files/layout.ts";
 import { prepareRun, removeRun } from "#files/runs.ts";
 import { openSystemFiles } from "#files/system-files.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { collectArtifacts } from "#runtime/artifacts/collect.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { stageInputs } from "#runtime/artifacts/stage.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { type Faults, faultyFiles } from "#stores/testing/faulty-files.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 
 const roots: string[] = [];
 afterAll(async () => {

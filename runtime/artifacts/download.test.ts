@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";
 import { stream } from "#stores/testing/streams.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { download } from "./download.ts";
 
 const consumers: Record<string, (bytes: AsyncIterable<Uint8Array>) => Promise<void>> = {

@@ -3,7 +3,6 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runLayout } from "#files/layout.ts";
 import { prepareRun } from "#files/runs.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { type ArtifactInput, stageInputs } from "#runtime/artifacts/stage.ts";
 import { tarGz, treeOf } from "#runtime/artifacts/testing/archives.ts";
@@ -11,6 +10,7 @@ import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { only } from "#stores/streams.ts";
 import { type Faults, faultyFiles } from "#stores/testing/faulty-files.ts";
 import { memoryVolume } from "#stores/testing/memory-store.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 
 const limits = defaultArtifactLimits.tree;
 const project = { "main.py": "main", "data/old.csv": "old", "data/lib/load.py": "load", "out.txt": "stale" };

@@ -4,7 +4,6 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { type RunLayout, runLayout } from "#files/layout.ts";
 import { prepareRun } from "#files/runs.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { collectArtifacts } from "#runtime/artifacts/collect.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { ArtifactInputError, type StageRequest, stageInputs } from "#runtime/artifacts/stage.ts";
@@ -14,6 +13,7 @@ import { type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
 import { type Faults, faultyFiles } from "#stores/testing/faulty-files.ts";
 import { memoryVolume } from "#stores/testing/memory-store.ts";
 import { stream } from "#stores/testing/streams.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 
 const work = "/workspace/persistent/w";
 const limits = defaultArtifactLimits.tree;

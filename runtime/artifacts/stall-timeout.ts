@@ -1,5 +1,5 @@
-import type { Clock } from "#kube/ports.ts";
 import { type ArtifactStore, type OpenedArtifact, StoreUnavailableError } from "#stores/port.ts";
+import type { Clock } from "#system/ports.ts";
 
 export interface StallOptions {
   readonly clock: Clock;

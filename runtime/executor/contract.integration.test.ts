@@ -1,10 +1,10 @@
-import { systemClock } from "#kube/system-clock.ts";
 import { directChannel } from "#runtime/link/direct-channel.ts";
 import { grpcChannel } from "#runtime/link/grpc-channel.ts";
 import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { shellSubject } from "#runtime/testing/conformance.ts";
 import { describeExecutorContract } from "#runtime/testing/executor-contract.ts";
 import { startTestExecutor } from "#runtime/testing/test-executor.ts";
+import { systemClock } from "#system/clock.ts";
 
 const channels = {
   "over gRPC": grpcChannel,

@@ -1,9 +1,9 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
-import { sleep } from "#kube/ports.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { sleep } from "#system/ports.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { startExecutor } from "./main.ts";
 
 test("leftover processes have a second to exit, counting only time while their output is being read", async () => {

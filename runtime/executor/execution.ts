@@ -1,6 +1,5 @@
 /** One execution, from its start until all its processes have exited. */
 
-import { sleep } from "#kube/ports.ts";
 import type { Background } from "#runtime/executor/background.ts";
 import type { Confinement } from "#runtime/executor/confinement/setup.ts";
 import { environmentOf, type Marks } from "#runtime/executor/environment.ts";
@@ -32,6 +31,7 @@ import {
   type SignalRequest,
   SignalUnsupportedError,
 } from "#runtime/executor-client.ts";
+import { sleep } from "#system/ports.ts";
 
 export interface ExecutionWorld extends KillWorld {
   readonly pipes: PipeSource;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { killAll, membersOf } from "#runtime/executor/kill.ts";
 import type { ProcessEntry, Processes, ProcessSignal } from "#runtime/executor/proc-scan.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 const owned = { runUid: "u", attempt: 1, executor: "/s" };
 const owns = (marks: { runUid: string }) => marks.runUid === "u";

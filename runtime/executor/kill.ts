@@ -1,7 +1,8 @@
 /** Stops all processes of an execution, including those that left its group. */
-import { type Clock, sleep } from "#kube/ports.ts";
+
 import type { Marks } from "#runtime/executor/environment.ts";
 import type { ProcessEntry, Processes, ProcessSignal } from "#runtime/executor/proc-scan.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 
 /** The first process of an execution. It leads a process group and a session, which both have its PID. */
 export interface Leader {

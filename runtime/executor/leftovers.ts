@@ -1,9 +1,9 @@
 import { resolve } from "node:path";
-import type { Clock } from "#kube/ports.ts";
-import { systemClock } from "#kube/system-clock.ts";
 import { killAll } from "#runtime/executor/kill.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { ProcessTags } from "#runtime/executor/tags.ts";
+import { systemClock } from "#system/clock.ts";
+import type { Clock } from "#system/ports.ts";
 
 /**
  * Kills all processes that the executor on this socket started, and resolves with their number once they have exited. In a Pod,

@@ -6,8 +6,6 @@ import { tmpdir } from "node:os";
 import { setImmediate as turn } from "node:timers/promises";
 import { Client, credentials, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { killExecutorProcesses } from "#runtime/executor/leftovers.ts";
 import { loadLibc } from "#runtime/executor/libc.ts";
 import { startExecutor } from "#runtime/executor/main.ts";
@@ -19,6 +17,8 @@ import { definitionOf } from "#runtime/proto/grpc.ts";
 import { shellSubject } from "#runtime/testing/conformance.ts";
 import { eventsOf, exitOf, outputOf, until, untilFirstOutput } from "#runtime/testing/conformance-tools.ts";
 import { startTestExecutor } from "#runtime/testing/test-executor.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 let directory = "";
 beforeAll(async () => {

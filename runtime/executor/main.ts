@@ -6,8 +6,6 @@ import { constants } from "node:os";
 import { dirname, resolve } from "node:path";
 import type { LimitAmounts, StorageBudget } from "#api/limits.ts";
 import { podPaths } from "#api/pod-layout.ts";
-import type { Clock, Logger } from "#kube/ports.ts";
-import { systemClock } from "#kube/system-clock.ts";
 import { Background } from "#runtime/executor/background.ts";
 import { type ConfinementOptions, setUpConfinement } from "#runtime/executor/confinement/setup.ts";
 import type { ExecutionWorld } from "#runtime/executor/execution.ts";
@@ -28,6 +26,8 @@ import { ProcessSampler } from "#runtime/executor/usage/sampler.ts";
 import { defaultWatchdogMs, startWatchdog } from "#runtime/executor/watchdog.ts";
 import type { ExecutorHealth, HealthOptions } from "#runtime/executor-client.ts";
 import { retainedBytes } from "#runtime/proto/limits.ts";
+import { systemClock } from "#system/clock.ts";
+import type { Clock, Logger } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 
 export type ExecutorOptions = {

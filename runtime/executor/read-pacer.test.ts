@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { ReadPacer } from "#runtime/executor/read-pacer.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 function setUp() {
   const clock = new VirtualClock();

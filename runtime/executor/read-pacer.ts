@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "#kube/ports.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 
 /** How long reading continues after the first output, so that both pipes are emptied. */
 const readMs = 1;

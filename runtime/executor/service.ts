@@ -1,6 +1,5 @@
 /** Exposes an executor's executions as the contract's `Runtime` service, independent of the transport. */
 import { status } from "@grpc/grpc-js";
-import type { Clock, Logger } from "#kube/ports.ts";
 import type { Executions } from "#runtime/executor/executions.ts";
 import { deliver, type Reader } from "#runtime/executor/watch.ts";
 import {
@@ -17,6 +16,7 @@ import {
 import type { Failure, Service } from "#runtime/link/channel.ts";
 import { eventToWire, idFromWire, killCauseFromWire, requestFromWire, summaryToWire } from "#runtime/proto/convert.ts";
 import { toMicros } from "#runtime/proto/time.ts";
+import type { Clock, Logger } from "#system/ports.ts";
 
 export interface ServiceOptions {
   readonly executions: Executions;

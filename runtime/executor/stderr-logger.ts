@@ -1,8 +1,8 @@
 /**
- * Adapter that logs JSON lines to stderr in the format of `kube/system.ts`. It avoids that module's library, which would cost
+ * Adapter that logs JSON lines to stderr in the format of `lib/system/adapters.ts`. It avoids that module's library, which would cost
  * the executor 7 MB.
  */
-import type { Logger } from "#kube/ports.ts";
+import type { Logger } from "#system/ports.ts";
 
 export function createStderrLogger(component: string): Logger {
   const write = (level: "info" | "warn" | "error", message: string, fields: Readonly<Record<string, unknown>> = {}) => {

@@ -7,13 +7,13 @@
 import { closeSync } from "node:fs";
 import { createRequire } from "node:module";
 import { ReadStream } from "node:tty";
-import { type Clock, sleep } from "#kube/ports.ts";
 import { type Command, type Exited, signalNames, spawnProgram } from "#runtime/executor/children.ts";
 import type { Libc } from "#runtime/executor/libc.ts";
 import { flushOutput, holdOpen, writeAvailable } from "#runtime/executor/pipes.ts";
 import type { ProcessListener, RunningProcess } from "#runtime/executor/process.ts";
 import { type InputSink, ProcessInput } from "#runtime/executor/process-input.ts";
 import type { TerminalSize } from "#runtime/executor-client.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 
 /** The native module of node-pty 1.1.0 (src/unix/pty.cc). */
 interface NativePty {

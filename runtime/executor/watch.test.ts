@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import { deliver, type Reader } from "#runtime/executor/watch.ts";
 import { outputChunkBytes } from "#runtime/proto/limits.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 const clock = new VirtualClock();
 

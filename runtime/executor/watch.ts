@@ -1,8 +1,9 @@
 /** Delivers an event log to one reader at the reader's pace. */
-import type { Clock } from "#kube/ports.ts";
+
 import type { EventLog } from "#runtime/executor/event-log.ts";
 import type { ExecutionEvent } from "#runtime/executor-client.ts";
 import { outputChunkBytes, retainedBytes } from "#runtime/proto/limits.ts";
+import type { Clock } from "#system/ports.ts";
 
 export interface Reader {
   /** Returns false under backpressure. `drained` signals when more can be written. */

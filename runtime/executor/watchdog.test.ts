@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { startWatchdog } from "./watchdog.ts";
 
 test("the deadline stays ahead while timers run, and a stopped watchdog is not armed again", async () => {

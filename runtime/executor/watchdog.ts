@@ -4,7 +4,7 @@
  * A kernel timer sends SIGKILL unless the executor keeps postponing it. Unlike a liveness probe, the timer starts no process in
  * the user's container, leaves the probes of the Pod template to the user, and works the same way on a local cluster.
  */
-import type { Cancel, Clock } from "#kube/ports.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 
 /** Long enough that an executor which competes with its programs for CPU is not mistaken for a stuck one. */
 export const defaultWatchdogMs = 60_000;

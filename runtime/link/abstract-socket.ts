@@ -10,7 +10,7 @@ import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { chmodSync, constants, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { createConnection, type Socket } from "node:net";
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 
 /** The file system type that gVisor reports for a volume that each container mounts separately. */
 const V9FS_MAGIC = 0x01021997;

@@ -9,12 +9,12 @@
  */
 import { createConnection, type Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
-import type { Clock } from "#kube/ports.ts";
 import { connectWithKey } from "#runtime/link/abstract-socket.ts";
 import { type Channel, callError, directPath, type Failure } from "#runtime/link/channel.ts";
 import { carryFrames, type Send } from "#runtime/link/frame-socket.ts";
 import { codec } from "#runtime/proto/grpc.ts";
 import { messageBytes } from "#runtime/proto/limits.ts";
+import type { Clock } from "#system/ports.ts";
 
 /**
  * The limit on bytes buffered for a stream's reader. An executor retains 256 KiB for a running program, and 1 MiB more when it

@@ -1,10 +1,10 @@
 /** Adapter: calls over gRPC on a unix socket. */
 import { resolve } from "node:path";
 import { Client, credentials, Metadata, status } from "@grpc/grpc-js";
-import { systemClock } from "#kube/system-clock.ts";
 import { type Channel, callError } from "#runtime/link/channel.ts";
 import { definitionOf } from "#runtime/proto/grpc.ts";
 import { messageBytes } from "#runtime/proto/limits.ts";
+import { systemClock } from "#system/clock.ts";
 
 export function grpcChannel(socketPath: string): Channel {
   const client = new Client(`unix:${resolve(socketPath)}`, credentials.createInsecure(), {

@@ -2,7 +2,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { recordBytes } from "#api/log-record.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import type { OutputStream } from "#runtime/executor-client.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
@@ -11,6 +10,7 @@ import { RunLog } from "#runtime/logs/run-log.ts";
 import { eventToWire } from "#runtime/proto/convert.ts";
 import { outputChunkBytes, retainedBytes } from "#runtime/proto/limits.ts";
 import { MemorySink } from "#runtime/testing/memory-sink.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import type { Channel } from "./channel.ts";
 import { RemoteExecutor } from "./remote-executor.ts";
 

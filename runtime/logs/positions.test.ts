@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { MemorySink } from "#runtime/testing/memory-sink.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { defaultLogLimits } from "./limits.ts";
 import { secretPatterns } from "./masker.ts";
 import { RunLog } from "./run-log.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { outputChunkBytes, retainedBytes } from "#runtime/proto/limits.ts";
 import { MemorySink } from "#runtime/testing/memory-sink.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { defaultLogLimits } from "./limits.ts";
 import { Printed } from "./printed.ts";
 import { RunLog } from "./run-log.ts";

@@ -3,7 +3,6 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type LogRecord, recordBytes } from "#api/log-record.ts";
 import { recordsOf } from "#api/record-line.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { defaultLogLimits, type LogLimits } from "#runtime/logs/limits.ts";
 import { secretPatterns } from "#runtime/logs/masker.ts";
 import { RunLog } from "#runtime/logs/run-log.ts";
@@ -11,6 +10,7 @@ import type { LogSink } from "#runtime/logs/sink.ts";
 import { createStreamSink } from "#runtime/logs/stream-sink.ts";
 import { Tail } from "#runtime/logs/tail.ts";
 import { MemorySink } from "#runtime/testing/memory-sink.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 const runUid = "6a1f5a0e-5c1d-4f7e-9b9a-0d7d1b8a4c11";
 

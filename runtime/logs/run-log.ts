@@ -1,6 +1,5 @@
 import type { Printable } from "#api/log-lines.ts";
 import { encodeMessage, type LogRecord, type LogStream } from "#api/log-record.ts";
-import type { Cancel, Clock } from "#kube/ports.ts";
 import { holdMs, LogLimiter, type LogLimits, type Output } from "#runtime/logs/limits.ts";
 import { MaskCommands } from "#runtime/logs/mask-commands.ts";
 import { Masker, secretPatterns } from "#runtime/logs/masker.ts";
@@ -8,6 +7,7 @@ import { Positions } from "#runtime/logs/positions.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
 import { apart, LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
 import { quoteStderr, searchedBytes, Tail } from "#runtime/logs/tail.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
 
 export interface RunLogOptions {

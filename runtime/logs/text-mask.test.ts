@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { silentLogger } from "#kube/silent-logger.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import { maskedLogger, textMask } from "./text-mask.ts";
 
 test("a value is masked in a string, line by line and also in escaped form", () => {

@@ -1,4 +1,4 @@
-import type { Logger } from "#kube/ports.ts";
+import type { Logger } from "#system/ports.ts";
 import { spellingsOf } from "./encodings.ts";
 import { Masker, minSecretBytes, secretPatterns } from "./masker.ts";
 

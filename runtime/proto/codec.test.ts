@@ -2,12 +2,12 @@ import { fileURLToPath } from "node:url";
 import { loadSync } from "@grpc/proto-loader";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { createCodec } from "#runtime/proto/codec.ts";
 import { eventToWire } from "#runtime/proto/convert.ts";
 import type { Field } from "#runtime/proto/field.ts";
 import type { Messages } from "#runtime/proto/gen/messages.gen.ts";
 import { schema } from "#runtime/proto/gen/schema.gen.ts";
+import { MalformedMessageError } from "#util/protobuf-reader.ts";
 
 /** The reference: a general protobuf library that parses runtime.proto itself. */
 const reference = loadSync(fileURLToPath(new URL("runtime.proto", import.meta.url)), {

@@ -3,9 +3,9 @@
  * explains why kruntimes does not use a protobuf library.
  */
 
-import { WireReader } from "#kube/wire-reader.ts";
 import type { Field, Schema } from "#runtime/proto/field.ts";
 import { WireWriter } from "#runtime/proto/wire-writer.ts";
+import { WireReader } from "#util/protobuf-reader.ts";
 
 type Values = Record<string, unknown>;
 

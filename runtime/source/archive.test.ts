@@ -2,11 +2,11 @@ import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import { sourceLimits } from "#api/source.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
-import { systemRandom as random } from "#kube/system.ts";
 import { type RawEntry, tarGz } from "#runtime/artifacts/testing/archives.ts";
 import { only } from "#stores/streams.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";
 import { uploadTarget } from "#stores/uploads.ts";
+import { systemRandom as random } from "#system/adapters.ts";
 import { unpackInlineArchive, unpackUpload } from "./archive.ts";
 import { SourceFailedError } from "./port.ts";
 

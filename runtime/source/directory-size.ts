@@ -1,6 +1,6 @@
 /** Adapter that watches the size of a directory while another process fills it. */
 import { lstat, readdir } from "node:fs/promises";
-import type { Cancel, Clock } from "#kube/ports.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 
 /** How often the size is checked during a fetch. At 1 Gbit/s, about 25 MB arrive between checks. */
 const intervalMs = 200;

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { openSystemFiles } from "#files/system-files.ts";
-import { systemClock } from "#kube/system.ts";
+import { systemClock } from "#system/adapters.ts";
 import { type GitServer, startGitServer } from "#test/integration/support/git-server.ts";
 import { gitCredentials } from "./credentials.ts";
 import { SourceFailedError } from "./port.ts";

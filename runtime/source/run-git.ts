@@ -1,8 +1,8 @@
 /** Adapter that runs one git command with resource limits. */
 import { spawn } from "node:child_process";
-import type { Clock } from "#kube/ports.ts";
 import { Masker, secretPatterns } from "#runtime/logs/masker.ts";
 import { Tail } from "#runtime/logs/tail.ts";
+import type { Clock } from "#system/ports.ts";
 
 export interface GitProcess {
   readonly args: readonly string[];

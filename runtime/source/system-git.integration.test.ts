@@ -5,12 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { openSystemFiles, type SystemFiles } from "#files/system-files.ts";
-import { systemClock } from "#kube/system.ts";
 import { gitCredentials } from "#runtime/source/credentials.ts";
 import { gitEnvironment, gitOptions, secretFiles, TreeSize } from "#runtime/source/git-command.ts";
 import { parseGitUrl } from "#runtime/source/git-url.ts";
 import { SourceFailedError } from "#runtime/source/port.ts";
 import { createSystemGit, removeLeftClones, type SystemGitOptions } from "#runtime/source/system-git.ts";
+import { systemClock } from "#system/adapters.ts";
 
 let base = "";
 let files: SystemFiles;

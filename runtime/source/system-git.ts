@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isFilesError } from "#files/port.ts";
 import type { SystemFiles } from "#files/system-files.ts";
-import type { Clock } from "#kube/ports.ts";
 import { secretsOf } from "#runtime/source/credentials.ts";
 import { watchSize } from "#runtime/source/directory-size.ts";
 import {
@@ -19,6 +18,7 @@ import { checkGitRef, type GitUrl, parseGitUrl } from "#runtime/source/git-url.t
 import { installCheckout } from "#runtime/source/install-checkout.ts";
 import { type GitFetcher, type GitRequest, type GitResult, SourceFailedError } from "#runtime/source/port.ts";
 import { type GitExit, runGit } from "#runtime/source/run-git.ts";
+import type { Clock } from "#system/ports.ts";
 
 export interface SystemGitOptions {
   readonly clock: Clock;

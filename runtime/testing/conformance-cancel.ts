@@ -1,9 +1,9 @@
 /** Conformance checks for Cancel. */
 import assert from "node:assert/strict";
-import { systemClock } from "#kube/system-clock.ts";
 import { AttemptOverError } from "#runtime/executor-client.ts";
 import type { Check } from "#runtime/testing/conformance-check.ts";
 import { eventsOf, exitOf, find, untilFirstOutput } from "#runtime/testing/conformance-tools.ts";
+import { systemClock } from "#system/clock.ts";
 
 const ready = [{ data: "ready\n" }];
 

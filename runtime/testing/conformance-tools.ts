@@ -1,7 +1,5 @@
 /** Helpers for the conformance checks. */
 import assert from "node:assert/strict";
-import { type Clock, sleep } from "#kube/ports.ts";
-import { systemClock } from "#kube/system-clock.ts";
 import type {
   ExecutionEvent,
   ExecutionExit,
@@ -9,6 +7,8 @@ import type {
   ExecutionSummary,
   ExecutorClient,
 } from "#runtime/executor-client.ts";
+import { systemClock } from "#system/clock.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 
 /** All events of an execution from `fromSeq` on. */
 export async function eventsOf(client: ExecutorClient, id: ExecutionId, fromSeq = 0): Promise<ExecutionEvent[]> {

@@ -1,11 +1,11 @@
 /** Checks that Watch and Acknowledge lose no output and never block indefinitely. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { sleep } from "#kube/ports.ts";
-import { systemClock } from "#kube/system-clock.ts";
 import { type ExecutionEvent, ExecutionNotFoundError } from "#runtime/executor-client.ts";
 import type { Check } from "#runtime/testing/conformance-check.ts";
 import { eventsOf, exitOf, find, outputOf, until } from "#runtime/testing/conformance-tools.ts";
+import { systemClock } from "#system/clock.ts";
+import { sleep } from "#system/ports.ts";
 
 const mebibyte = 1024 * 1024;
 

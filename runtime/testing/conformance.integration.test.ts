@@ -2,12 +2,12 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { expect, test } from "vitest";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { startExecutor } from "#runtime/executor/main.ts";
 import { services } from "#runtime/proto/gen/schema.gen.ts";
 import { definitionOf } from "#runtime/proto/grpc.ts";
 import { checks, runConformance } from "#runtime/testing/conformance.ts";
 import { executeChecks } from "#runtime/testing/conformance-execute.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 
 test("a conforming server passes (all checks run in the contract tests of the executor)", async () => {
   const directory = await mkdtemp(`${tmpdir()}/conformance-`);

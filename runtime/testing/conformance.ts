@@ -4,8 +4,6 @@
  */
 
 import { mkdirSync } from "node:fs";
-import { type Clock, sleep } from "#kube/ports.ts";
-import { systemClock } from "#kube/system-clock.ts";
 import type { ExecutorClient } from "#runtime/executor-client.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { cancelChecks } from "#runtime/testing/conformance-cancel.ts";
@@ -13,6 +11,8 @@ import type { Check, Subject } from "#runtime/testing/conformance-check.ts";
 import { executeChecks } from "#runtime/testing/conformance-execute.ts";
 import { watchChecks } from "#runtime/testing/conformance-watch.ts";
 import { writeShellProgram } from "#runtime/testing/shell-program.ts";
+import { systemClock } from "#system/clock.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 
 export const checks: readonly Check[] = [...executeChecks, ...watchChecks, ...cancelChecks];
 

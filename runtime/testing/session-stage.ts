@@ -7,11 +7,11 @@ import {
   type SessionOperation,
 } from "#api/session-api.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { Session } from "#runtime/agent/sessions/session.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { SimulatedExecutor } from "./simulated-executor.ts";
 import type { SimulatedProgram } from "./simulated-program.ts";
 

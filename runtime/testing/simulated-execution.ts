@@ -1,6 +1,5 @@
 /** Runs one simulated program on a Clock, with the output retention and back-pressure of a real execution. */
 
-import { type Cancel, type Clock, sleep } from "#kube/ports.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import {
   type ExecuteRequest,
@@ -14,6 +13,7 @@ import {
 } from "#runtime/executor-client.ts";
 import { outputChunkBytes } from "#runtime/proto/limits.ts";
 import { type SimulatedProgram, type SimulatedStep, stepsOf } from "#runtime/testing/simulated-program.ts";
+import { type Cancel, type Clock, sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 
 export interface SimulatedWorld {

@@ -1,7 +1,7 @@
 /**
  * An executor that runs simulated programs on a Clock instead of starting processes. Used by the simulation and by agent tests.
  */
-import type { Clock, Random } from "#kube/ports.ts";
+
 import { checkRequest } from "#runtime/executor/check-request.ts";
 import { OverAttempts } from "#runtime/executor/over-attempts.ts";
 import {
@@ -25,6 +25,7 @@ import {
 import { retainedBytes } from "#runtime/proto/limits.ts";
 import { SimulatedExecution } from "#runtime/testing/simulated-execution.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
+import type { Clock, Random } from "#system/ports.ts";
 
 export type ExecutorMethod = "health" | "execute" | "watch" | "list" | "cancel" | "acknowledge" | "forget" | "input";
 

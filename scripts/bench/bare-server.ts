@@ -5,9 +5,9 @@ import { createFront } from "#apiserver/http/front.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { clientLibraryModels } from "#apiserver/openapi/model-files.ts";
 import { createModels } from "#apiserver/openapi/models.ts";
-import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
 import { tokenUser as user } from "#local/identities.ts";
 import { openState } from "#local/state/state.ts";
+import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";
 
 const ports = { clock, random, logger };
 const state = openState(process.argv[2] ?? "", "sqlite", ports);

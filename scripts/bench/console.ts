@@ -11,7 +11,7 @@ import { createApiServer } from "#apiserver/index.ts";
 import { ownConsole } from "#console/server/own-console.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
+import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { startChromium } from "#test/integration/browser/browser.ts";
 import { wholeNumber } from "../options.ts";
 import type { Table } from "./table.ts";

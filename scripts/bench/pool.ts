@@ -7,8 +7,8 @@ import { runtimes } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
 import { Semaphore } from "#runtime/agent/semaphore.ts";
+import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";
 import { until } from "#test/integration/support/until.ts";
 import type { Site } from "./site.ts";
 

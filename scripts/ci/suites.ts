@@ -62,7 +62,11 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "runtime/agent/storage/**",
   ],
   "long-logs": [...long("long-logs"), "{runtime,runtime/agent}/logs/**", "extension-api/*logs/**"],
-  "power-failure": [...long("power-failure"), "controllers/{runtime-pool,run-recovery}/**", "{kube,lib/agent-link}/**"],
+  "power-failure": [
+    ...long("power-failure"),
+    "controllers/{runtime-pool,run-recovery}/**",
+    "{kube,lib/agent-link,lib/system}/**",
+  ],
   gvisor: [...long("gvisor"), "{runtime,lib/files,controllers/runtime-pool}/**"],
   clients: [...long("client"), "{sdk,gateway,extension-api,test/clients}/**"],
   functions: [...long("functions"), "**/{function,functions}/**"],
@@ -101,7 +105,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
   lifecycle: long("lifecycle"),
   chaos: ["test/extended/cluster/chaos*", "test/cluster/chaos/**"],
   month: [...long("month"), "scripts/install.sh", "controllers/{retention,workflow-schedule}/**"],
-  soak: ["test/extended/cluster/soak*", "{kube,lib/agent-link}/**"],
+  soak: ["test/extended/cluster/soak*", "{kube,lib/agent-link,lib/system}/**"],
 };
 
 const affectsAll = ["package{,-lock}.json", ".ci/*", "vitest.config.ts", "test/{setup,support,integration/support}/**"];

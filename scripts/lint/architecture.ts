@@ -6,22 +6,23 @@ import { posix } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
 
 /** The layers that the cluster's components and the SDK build on. */
-const libraries = ["api", "machines", "kube", "process", "tls", "files", "stores", "workflows"];
+const libraries = ["api", "machines", "system", "kube", "process", "tls", "files", "stores", "workflows"];
 
 /** What each layer may import from, besides itself and `util`. A layer is a folder that has an alias in package.json. */
 export const layers: Readonly<Record<string, readonly string[]>> = {
   util: [],
   api: [],
   machines: ["api"],
-  kube: ["api", "machines"],
-  tls: ["api", "kube"],
-  process: ["api", "machines", "kube", "tls"],
-  "agent-link": ["api", "kube", "process", "tls"],
-  serving: ["api", "agent-link", "kube", "process", "tls"],
-  files: ["api", "kube", "process", "tls"],
-  stores: ["api", "kube", "process", "tls", "files"],
-  workflows: ["api", "machines", "kube"],
-  archive: ["api", "kube", "process", "stores", "workflows"],
+  system: [],
+  kube: ["api", "machines", "system"],
+  tls: ["api", "system", "kube"],
+  process: ["api", "machines", "system", "kube", "tls"],
+  "agent-link": ["api", "system", "kube", "process", "tls"],
+  serving: ["api", "agent-link", "system", "kube", "process", "tls"],
+  files: ["api", "system", "kube", "process", "tls"],
+  stores: ["api", "system", "kube", "process", "tls", "files"],
+  workflows: ["api", "machines", "system", "kube"],
+  archive: ["api", "system", "kube", "process", "stores", "workflows"],
   controllers: [...libraries, "agent-link", "archive"],
   webhook: libraries,
   "extension-api": [...libraries, "agent-link", "archive", "serving", "sdk"],
@@ -41,8 +42,8 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "runtime",
     "apiserver",
   ],
-  console: ["api", "machines", "kube", "process", "tls", "workflows", "sdk"],
-  cli: ["api", "machines", "kube", "process", "tls", "workflows", "sdk"],
+  console: ["api", "machines", "system", "kube", "process", "tls", "workflows", "sdk"],
+  cli: ["api", "machines", "system", "kube", "process", "tls", "workflows", "sdk"],
 };
 
 /** Additional layers that some files may import, mostly where `krt` starts a server in its own process. */
@@ -68,19 +69,20 @@ const watching = {
 
 /** Packages that a pure layer may use; other layers may use any dependency. */
 const packages: Readonly<Record<string, readonly string[]>> = {
-  util: ["node:crypto"],
+  util: ["node:crypto", "yaml"],
   api: ["@sinclair/typebox", "node:crypto", "node:zlib"],
   machines: ["xstate"],
 };
 
 /** Files that may have side effects. A trailing `/` denotes a folder. All other files must use a port. */
 export const adapters: readonly string[] = [
-  "kube/system-clock.ts",
-  "kube/system-random.ts",
-  "kube/testing/virtual-clock.ts",
+  "lib/system/clock.ts",
+  "lib/system/random.ts",
+  "lib/system/testing/virtual-clock.ts",
+  "lib/system/testing/eventually.ts",
   "kube/testing/",
-  "kube/streamed-answer.ts",
-  "kube/whole-answer.ts",
+  "kube/streamed-response.ts",
+  "kube/buffered-response.ts",
   "kube/http-transport.ts",
   "kube/kubeconfig.ts",
   "kube/kubeconfig/",

@@ -1,5 +1,5 @@
-import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
+import type { Clock, Random } from "#system/ports.ts";
 
 /** The context of a client: a cluster, the user's identity and a namespace. */
 export interface ClientContext {

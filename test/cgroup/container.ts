@@ -1,9 +1,9 @@
 /** Runs an executor with a modest Run and a greedy Run, and prints how they end. */
 import { writeFileSync } from "node:fs";
 import type { LimitAmounts } from "#api/limits.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { startExecutor } from "#runtime/executor/main.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 
 const socketPath = "/tmp/socket";
 const executor = await startExecutor({ socketPath, command: ["sh"], log: silentLogger });

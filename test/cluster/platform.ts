@@ -13,8 +13,8 @@ import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import type { Client } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import { apply, attempt, image, kubectl, until } from "./support.ts";
 
 /** The release name and namespace, which `cluster:down` also uses. */

@@ -9,9 +9,9 @@ import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import type { Client, ObjectRef, ResourceType } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import { isNotFound } from "#kube/transport.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 
 /** Returns a client with the kubeconfig's administrator permissions. */
 export function adminClient(): Client {

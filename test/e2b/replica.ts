@@ -2,11 +2,11 @@
 import { socketLink } from "#agent-link/links.ts";
 import { type E2bServerOptions, serveE2b } from "#gateway/e2b/server.ts";
 import { httpTransport } from "#kube/http-transport.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { tokenUser } from "#local/identities.ts";
 import { nodeLayout } from "#local/node/layout.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import type { TestCluster } from "../integration/support/cluster.ts";
 import { domain } from "./tunnel.ts";
 

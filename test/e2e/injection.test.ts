@@ -6,7 +6,6 @@ import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { landlockAbis } from "#api/confinement.ts";
-import { systemClock } from "#kube/system-clock.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { incompleteMarker } from "#runtime/injector/copy.ts";
 import { directChannel } from "#runtime/link/direct-channel.ts";
@@ -15,6 +14,7 @@ import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { runConformance } from "#runtime/testing/conformance.ts";
 import { eventsOf, exitOf, outputOf } from "#runtime/testing/conformance-tools.ts";
 import { landlockAbi } from "#runtime/testing/landlock.ts";
+import { systemClock } from "#system/clock.ts";
 import { Roots, runInRoot, startInRoot } from "#test/cluster/roots.ts";
 
 const inject = [

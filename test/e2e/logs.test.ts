@@ -8,8 +8,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { KubeObject } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { held, inPod, letGo } from "#test/cluster/inside.ts";
 import { KrtUser } from "#test/cluster/krt.ts";
 import {

@@ -3,9 +3,9 @@
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import { networkPolicies, pods } from "#kube/builtin.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { openSession } from "#sdk/sessions/open.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { KrtUser } from "#test/cluster/krt.ts";
 import { bashRuntime, installPlatform, platformNamespace, podsOf, readyRuntime } from "#test/cluster/platform.ts";
 import { adminClient, type TestNamespace, testNamespace, untilGone } from "#test/cluster/support.ts";

@@ -3,10 +3,10 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
 import { sessionClient } from "#sdk/sessions/client.ts";
 import { sessionRun } from "#sdk/sessions/open.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { bashRuntime, clientWithToken, installPlatform, readyRuntime } from "#test/cluster/platform.ts";
 import { adminClient, apply, testNamespace, until, untilGone } from "#test/cluster/support.ts";
 import { onRuns, tokenWith } from "#test/cluster/users.ts";

@@ -7,8 +7,8 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import { runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { createInformer } from "#kube/informer.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ControlPlane } from "./support/control-plane.ts";
 import { Life } from "./support/life.ts";
 

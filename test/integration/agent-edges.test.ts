@@ -2,10 +2,10 @@ import { afterEach, expect, test } from "vitest";
 import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { listRuns } from "#files/runs.ts";
-import { sleep } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { agentRoutes } from "#runtime/agent/probes.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
+import { sleep } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
 import { AgentWorld, pod } from "./support/agent-world.ts";
 

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
-import { sleep } from "#kube/ports.ts";
+import { sleep } from "#system/ports.ts";
 import { parseDuration } from "#util/duration.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 

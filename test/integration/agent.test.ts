@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from "vitest";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
-import { sleep } from "#kube/ports.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
+import { sleep } from "#system/ports.ts";
 import { parseDuration } from "#util/duration.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { systemClock } from "#kube/system.ts";
+import { systemClock } from "#system/adapters.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { createRelease, leaveCluster, runRelease } from "#test/support/archived-runs.ts";

@@ -9,9 +9,9 @@ import { serveApi } from "#extension-api/server/https-server.ts";
 import { configMaps, namespaces } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { silentLogger as logger } from "#kube/silent-logger.ts";
-import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
+import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
+import { silentLogger as logger } from "#system/silent-logger.ts";
 import { frontProxy, requestHeaders } from "#test/support/extension-server.ts";
 
 test("the Archive API honors DeleteOptions, and shows a terminating namespace as empty without the database", async () => {

@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { referenceReviewsPath } from "#api/archive-references.ts";
 import { reviewReferences } from "#extension-api/archive/references.ts";
 import { createClient } from "#kube/client.ts";
-import { silentLogger as logger } from "#kube/silent-logger.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
+import { silentLogger as logger } from "#system/silent-logger.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
 const namespace = "default";

@@ -8,11 +8,11 @@ import { podPorts } from "#api/pod-layout.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import { type Artifacts, createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import { getOver } from "#sdk/artifacts/http-over.ts";
 import { forwardPort } from "#sdk/artifacts/port-forward.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 
 let cluster: TestCluster;

@@ -6,7 +6,7 @@ import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { eventually } from "#kube/testing/eventually.ts";
+import { eventually } from "#system/testing/eventually.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "#test/integration/support/cluster.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 

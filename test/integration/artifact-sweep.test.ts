@@ -5,11 +5,11 @@ import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { leases } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { sweepLease } from "#runtime/agent/storage/sweeper.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import { timestamp } from "#util/time.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 

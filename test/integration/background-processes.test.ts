@@ -7,9 +7,9 @@ import type { Run } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { systemMachine } from "#cli/system/machine.ts";
 import { createClient } from "#kube/client.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { bashRun, bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 
 let cluster: TestCluster;

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import { capacityOf } from "#api/runtimes.ts";
 import { provideRuntimes, runtimeOf } from "#cli/local/runtimes.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ControlPlane } from "./support/control-plane.ts";
 
 test("new and stored built-in Runtimes offer memory, and a user's Runtime is not changed", async () => {

@@ -5,7 +5,6 @@ import { existsSync, readFileSync, renameSync, symlinkSync, writeFileSync } from
 import { expect, onTestFinished, test, vi } from "vitest";
 import { unlimitedSpace } from "#files/space.ts";
 import { openSystemFiles } from "#files/system-files.ts";
-import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
 import { CacheKeeper } from "#runtime/agent/caches/cache-keeper.ts";
 import { serveCaches } from "#runtime/agent/caches/cache-server.ts";
 import { entryId, groupOf, maxEntries, objectsOf, surplus } from "#runtime/agent/caches/entries.ts";
@@ -13,6 +12,7 @@ import { Semaphore } from "#runtime/agent/semaphore.ts";
 import { type CacheStore, StoreRefusedError, StoreUnavailableError } from "#stores/port.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";
 import { stream } from "#stores/testing/streams.ts";
+import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { TestJob, temporaryDirectory } from "#workflows/github/builtin/testing/job.ts";
 
 const [cache, restore, save] = ["actions/cache@v4", "actions/cache/restore@v4", "actions/cache/save@v4"];

@@ -6,7 +6,7 @@ import { Capture } from "#cli/testing/capture.ts";
 import { type OwnConsole, ownConsole } from "#console/server/own-console.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/integration/browser/many.ts";
 import { freePort } from "#test/support/free-port.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";

@@ -5,8 +5,8 @@ import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { history } from "#cli/doctor/history/check.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
+import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 
 const patiently = { timeout: 30_000, interval: 300 };

@@ -10,11 +10,11 @@ import { sqliteArchive } from "#archive/sqlite.ts";
 import { reviewReferences } from "#extension-api/archive/references.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { createClient } from "#kube/client.ts";
-import { silentLogger as logger } from "#kube/silent-logger.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { sweepExpiredArtifacts } from "#runtime/agent/artifacts/expiry-sweep.ts";
 import { sweepFullStore } from "#runtime/agent/storage/sweeper.ts";
 import { only } from "#stores/streams.ts";
+import { silentLogger as logger } from "#system/silent-logger.ts";
 import { timestamp } from "#util/time.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 

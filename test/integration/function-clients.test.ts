@@ -11,13 +11,13 @@ import { systemConnect } from "#cli/system/connect.ts";
 import { Capture } from "#cli/testing/capture.ts";
 import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { systemClock } from "#kube/system.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { preferApiServer, preferGateway } from "#sdk/functions/call-routes.ts";
 import { callWithValue } from "#sdk/functions/values.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { Gateway } from "#sdk/gateway/gateway.ts";
 import { type Cluster, connect, connectGateway, type FunctionClient, type GatewayClient } from "#sdk/index.ts";
+import { systemClock } from "#system/adapters.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 

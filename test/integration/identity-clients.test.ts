@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { CoreV1Api, KubeConfig } from "@kubernetes/client-node";
 import { expect, onTestFinished, test } from "vitest";
-import { systemRandom } from "#kube/system.ts";
 import { TokenIssuer, tokenLifetimeSeconds } from "#runtime/agent/identity/token-issuer.ts";
+import { systemRandom } from "#system/adapters.ts";
 import { cachedPython } from "#test/support/data-python.ts";
 import { loopbackCertificate } from "#tls/certificate.ts";
 

@@ -10,8 +10,8 @@ import { createWorkflowActionController } from "#controllers/workflow-action/ind
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
 import { controllerReference, pods, replicaSets } from "#kube/builtin.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { timestamp } from "#util/time.ts";
 import { ControlPlane } from "./support/control-plane.ts";
 

@@ -6,8 +6,8 @@ import type { LogRecord } from "#api/log-record.ts";
 import { recordBytes } from "#api/log-record.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import { createLogs, fromStart, type LogItem, type Logs } from "#sdk/logs/logs.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 
 let cluster: TestCluster;

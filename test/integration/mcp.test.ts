@@ -12,9 +12,9 @@ import { serveMcpHttp } from "#cli/mcp/http.ts";
 import { maxImageBytes } from "#cli/mcp/read-file.ts";
 import { idleTimeoutSeconds, Sandbox } from "#cli/mcp/sandbox.ts";
 import { createClient } from "#kube/client.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { openSession } from "#sdk/sessions/open.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 import { programOf } from "./support/entry.ts";
 

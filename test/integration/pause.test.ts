@@ -8,9 +8,9 @@ import { createRunRecovery } from "#controllers/run-recovery/index.ts";
 import { createSnapshotTtl } from "#controllers/ttl/index.ts";
 import { runLayout } from "#files/layout.ts";
 import { pods } from "#kube/builtin.ts";
-import { sleep } from "#kube/ports.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { StoreUnavailableError } from "#stores/port.ts";
+import { sleep } from "#system/ports.ts";
 import { namespace, Pool } from "#test/model/arrangements/pool.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 

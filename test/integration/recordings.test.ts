@@ -6,7 +6,7 @@ import type { Exchange } from "#apiserver/http/recorder.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { clientLibraryModels } from "#apiserver/openapi/model-files.ts";
 import { createModels } from "#apiserver/openapi/models.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { comparable, type Recording, readRecordings } from "#test/conformance/recording.ts";
 import { Bindings, symbolsIn } from "#test/conformance/symbols.ts";
 

@@ -11,9 +11,9 @@ import { runCommand } from "#cli/main.ts";
 import { fakeEnvironment, fakeFiles } from "#cli/testing/fake-environment.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { createHandler } from "#webhook/handler.ts";
 import { liveLookups } from "#webhook/lookups.ts";
 

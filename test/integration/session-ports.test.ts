@@ -17,10 +17,7 @@ import { runs, runtimes } from "#api/resources.ts";
 import { Capture } from "#cli/testing/capture.ts";
 import { servePorts } from "#gateway/ports/server.ts";
 import { configMaps } from "#kube/builtin.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemClock } from "#kube/system.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { nodeLayout } from "#local/node/layout.ts";
 import {
   type ClientSession,
@@ -30,6 +27,9 @@ import {
   type Sandbox,
   SessionEndedError,
 } from "#sdk/index.ts";
+import { systemClock } from "#system/adapters.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { freePort } from "#test/support/free-port.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";

@@ -6,8 +6,8 @@ import { runtimes } from "#api/resources.ts";
 import type { Environment } from "#cli/environment.ts";
 import { createMcpServer } from "#cli/mcp/server.ts";
 import { Capture } from "#cli/testing/capture.ts";
-import { systemClock } from "#kube/system-clock.ts";
 import { connect, type Session } from "#sdk/index.ts";
+import { systemClock } from "#system/clock.ts";
 import { bashRuntime, TestCluster } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 

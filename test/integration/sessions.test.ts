@@ -4,13 +4,13 @@ import { runtimes } from "#api/resources.ts";
 import { decodeMessage, encodeMessage, type ServerMessage, sessionPath, sessionProtocol } from "#api/session-api.ts";
 import { systemMachine } from "#cli/system/machine.ts";
 import { createClient } from "#kube/client.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import type { MessageSocket, Transport } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { cancelRun } from "#sdk/runs/runs.ts";
 import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
 import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
 import { connectSession } from "#sdk/sessions/session.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 
 let cluster: TestCluster;

@@ -7,12 +7,12 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { uploadArtifact } from "#sdk/artifacts/upload-artifact.ts";
 import { asWorkflowSource } from "#sdk/source/upload.ts";
 import { runUidOf } from "#stores/location.ts";
 import { receiveUpload } from "#stores/uploads.ts";
+import { silentLogger as logger } from "#system/silent-logger.ts";
 import { snapshotOf } from "#workflows/snapshot.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 

@@ -1,8 +1,8 @@
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { silentLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { type ClusterOptions, startCluster } from "#local/cluster.ts";
+import { silentLogger, systemClock, systemRandom } from "#system/adapters.ts";
 
 let directory: string;
 beforeEach(async () => {

@@ -2,8 +2,8 @@ import { afterEach, expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runs } from "#api/resources.ts";
 import { FilesError } from "#files/port.ts";
-import { sleep } from "#kube/ports.ts";
 import { StoreUnavailableError } from "#stores/port.ts";
+import { sleep } from "#system/ports.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
 /** Tests full, unavailable and slow volumes and stores. The Run reports what happened, and nothing else is affected. */

@@ -7,14 +7,14 @@ import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import type { Clock } from "#kube/ports.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { runSweeper } from "#runtime/agent/storage/sweeper.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { memoryVolume } from "#stores/testing/memory-store.ts";
+import type { Clock } from "#system/ports.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 const hour = 3_600_000;
 const namespace = "default";

@@ -16,15 +16,15 @@ import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { memoryVolume } from "#stores/testing/memory-store.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { Interleaving, Killed } from "#test/support/interleaving.ts";
 import { timestamp } from "#util/time.ts";
 

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { traceWorkflows } from "#controllers/tracing/export.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import { collector } from "#test/support/collector.ts";
 import { ControlPlane } from "./support/control-plane.ts";
 

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { batches, functions, runs, workflowRuns } from "#api/resources.ts";
 import { uploadPartBytes } from "#api/upload-api.ts";
-import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { putSegment } from "#stores/batch-results.ts";
 import { receiveUpload, uploadTarget } from "#stores/uploads.ts";
+import { silentLogger as logger } from "#system/silent-logger.ts";
 import { sha256 } from "#util/hash.ts";
 import { timestamp } from "#util/time.ts";
 import { AgentWorld } from "./support/agent-world.ts";

@@ -5,11 +5,11 @@ import { runs, runtimes } from "#api/resources.ts";
 import { maxUploadBytes, uploadPartBytes } from "#api/upload-api.ts";
 import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { systemClock as clock } from "#kube/system.ts";
 import { Gateway } from "#sdk/gateway/gateway.ts";
 import { packFolder } from "#sdk/source/pack-folder.ts";
 import { sourceOf } from "#sdk/source/source.ts";
 import { type SendUpload, upload, uploadThroughApi, uploadThroughGateway } from "#sdk/source/upload.ts";
+import { systemClock as clock } from "#system/adapters.ts";
 import { folderOf } from "../support/folders.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 

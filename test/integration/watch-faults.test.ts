@@ -5,7 +5,7 @@ import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { createPersistentWorkspace } from "#controllers/persistent-workspace/index.ts";
 import { controllerReference, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 import { ControlPlane } from "./support/control-plane.ts";

@@ -11,9 +11,9 @@ import { actions, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { systemClock } from "#kube/system.ts";
 import { uploadThroughApi } from "#sdk/source/upload.ts";
 import { packSources } from "#sdk/workflows/local-sources.ts";
+import { systemClock } from "#system/adapters.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 

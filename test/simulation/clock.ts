@@ -1,6 +1,6 @@
 import type { Transform } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 /** The chunks that zlib is processing. Simulated files are too small for backpressure, so every chunk completes. */
 const compressing = new Set<Promise<void>>();

@@ -1,5 +1,5 @@
-import type { Random } from "#kube/ports.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import type { Random } from "#system/ports.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { fnv1a32 } from "#util/hash.ts";
 
 /**

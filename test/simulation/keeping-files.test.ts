@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { saves } from "#cli/doctor/saves.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { StoreRefusedError } from "#stores/port.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { cluster, gate, minute, read, write } from "./saving-cluster.ts";
 import { namespace } from "./world.ts";
 

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "#kube/ports.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 
 /** Called before and after each external call of a process. It may kill the process there. */
 export type PointWatcher = (life: Life, point: string, when: "before" | "after") => void;

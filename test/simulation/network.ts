@@ -1,8 +1,8 @@
 import type { KubeObject, ObjectMeta } from "#api/meta.ts";
 import type { ApiServer, FaultRequest, WatchEventFault, WatchInfo } from "#apiserver/index.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { type Clock, sleep } from "#kube/ports.ts";
 import { type ApiRequest, type Transport, TransportError } from "#kube/transport.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import type { Faults } from "./faults.ts";
 import type { Life } from "./life.ts";
 

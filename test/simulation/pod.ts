@@ -1,7 +1,6 @@
 import type { Amounts } from "#api/quantity.ts";
 import type { Files } from "#files/port.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
-import { sleep } from "#kube/ports.ts";
 import {
   type ExecuteRequest,
   type ExecutionExit,
@@ -13,6 +12,7 @@ import {
 import { type ExecutorMethod, SimulatedExecutor } from "#runtime/testing/simulated-executor.ts";
 import { isInstallCommand, simulatedInstaller } from "#runtime/testing/simulated-installer.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
+import { sleep } from "#system/ports.ts";
 import { itemWorker } from "./item-worker.ts";
 import type { Life } from "./life.ts";
 import type { PodFacts, Rule } from "./rules/rule.ts";

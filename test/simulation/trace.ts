@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 
 /** A simulation's events, one per line, as `12.345 description` with the seconds since the start. */
 export class Trace {

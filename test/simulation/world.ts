@@ -13,10 +13,10 @@ import {
 } from "#apiserver/index.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { localAdmission } from "#local/admission.ts";
 import { controllerUser, systemUser } from "#local/identities.ts";
+import type { Clock, Logger } from "#system/ports.ts";
 import { SimulationClock } from "./clock.ts";
 import { Dice } from "./dice.ts";
 import { type FaultKind, Faults } from "./faults.ts";

@@ -2,7 +2,7 @@
 import { isArchived } from "#api/archive-state.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns, workflows } from "#api/resources.ts";
-import { eventually } from "#kube/testing/eventually.ts";
+import { eventually } from "#system/testing/eventually.ts";
 import { expression, job } from "#test/integration/browser/sample-workflows.ts";
 import { namespace, type TestCluster } from "#test/integration/support/cluster.ts";
 

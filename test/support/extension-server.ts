@@ -3,9 +3,9 @@ import type { ApiStatus } from "#api/meta.ts";
 import { type Api, type ApiServer, serveApi } from "#extension-api/server/https-server.ts";
 import { addLogRoutes } from "#extension-api/server/log-routes.ts";
 import type { RequestHeaders } from "#extension-api/server/request-header.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemClock } from "#kube/system.ts";
 import { type Certificate, makeCertificate } from "#kube/testing/certificates.ts";
+import { systemClock } from "#system/adapters.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import type { LogWorld } from "./log-world.ts";
 
 /** The aggregation layer's CA, and the certificate that it issued to the API server. */

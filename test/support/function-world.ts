@@ -12,11 +12,11 @@ import { functions, runs } from "#api/resources.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
 import { type ApiRequest, failure, type Transport } from "#kube/transport.ts";
 import { FunctionRouter, metricsRef, type RouterDeps } from "#serving/functions/router.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 
 export const namespace = "team";
 const spec = { runtime: "python", mode: { function: { handler: "main.handle" } } };

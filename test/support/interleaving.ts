@@ -1,5 +1,5 @@
 import { setImmediate as turn } from "node:timers/promises";
-import type { Random } from "#kube/ports.ts";
+import type { Random } from "#system/ports.ts";
 
 /** Thrown when a process is killed at one of its calls. */
 export class Killed extends Error {}

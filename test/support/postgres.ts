@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import pg from "pg";
-import { systemRandom } from "#kube/system-random.ts";
+import { systemRandom } from "#system/random.ts";
 import { loopbackCertificate } from "#tls/certificate.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { freePort } from "./free-port.ts";

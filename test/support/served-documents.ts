@@ -2,9 +2,9 @@
 import { Agent, request } from "undici";
 import { type ConsoleOptions, serveConsole } from "#console/server/server.ts";
 import { type GatewayOptions, startGateway } from "#gateway/gateway.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import type { OpenApiDocument } from "./openapi.ts";
 
 export async function gatewayDocument(): Promise<OpenApiDocument> {

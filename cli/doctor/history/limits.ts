@@ -1,7 +1,7 @@
 /** Explains which limit ends the history of a namespace. This module is pure. Times are in milliseconds since the epoch. */
 import type { Workflow } from "#api/kinds/workflow.ts";
-import { humanDuration } from "#kube/human-duration.ts";
 import { parseDuration } from "#util/duration.ts";
+import { humanDuration } from "#util/human-duration.ts";
 import { plainTriggers, type Schedule } from "#workflows/plain/triggers.ts";
 import { type Finding, fine, warning } from "../finding.ts";
 import type { Inventory, StoredWork } from "./inventory.ts";

@@ -1,11 +1,11 @@
 /** Measures how far back logs reach, by reading a few of them. */
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { logBudgetOf } from "#api/runtimes.ts";
-import { humanDuration } from "#kube/human-duration.ts";
 import { isForbidden, isNotFound, StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { humanDuration } from "#util/human-duration.ts";
 import { type Finding, fine, warning } from "../finding.ts";
 import type { StoredWork } from "./inventory.ts";
 

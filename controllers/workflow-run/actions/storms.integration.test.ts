@@ -8,9 +8,9 @@ import type { RunStatus } from "#api/kinds/run.ts";
 import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { createInformer } from "#kube/informer.ts";
-import type { Random } from "#kube/ports.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import type { Random } from "#system/ports.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 import { timestamp } from "#util/time.ts";
 

@@ -4,7 +4,6 @@ import { inheritedGroups } from "#api/concurrency-groups.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { groupsOf, type Informers } from "#controllers/informers.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { admittedOf, limitersOf } from "#machines/concurrency/group.ts";
 import {
@@ -16,6 +15,7 @@ import {
   slotMessage,
 } from "#machines/concurrency/machine.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
+import type { Clock } from "#system/ports.ts";
 import { jsonEqual } from "#util/json.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { familyOf, isNeededBy } from "../run/family.ts";

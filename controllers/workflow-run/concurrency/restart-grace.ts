@@ -3,8 +3,8 @@ import { gracePeriodBounds, longestGracePeriod } from "#api/grace-period.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { Informers } from "#controllers/informers.ts";
-import type { Clock } from "#kube/ports.ts";
 import { exitMs } from "#machines/concurrency/group.ts";
+import type { Clock } from "#system/ports.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { groupKeyOf, idOf, type Member, membersOf } from "./members.ts";
 

@@ -8,11 +8,11 @@ import { isTrial } from "#api/trials.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
-import { inSlices } from "#kube/in-slices.ts";
 import type { Informer } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
+import { inSlices } from "#system/in-slices.ts";
 import {
   type Collected,
   type CollectResult,

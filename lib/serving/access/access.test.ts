@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Requester } from "#kube/requester.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { StatusError, type Transport, TransportError } from "#kube/transport.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { AccessControl } from "./access.ts";
 import { tokenReviews } from "./token-review.ts";
 

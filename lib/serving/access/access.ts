@@ -2,10 +2,10 @@ import { hash } from "node:crypto";
 import { group, version } from "#api/labels.ts";
 import { sessionsGroup, sessionsVersion } from "#api/session-api.ts";
 import { reviewAccess } from "#kube/access-review.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
+import type { Clock } from "#system/ports.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 import { Memo } from "./memo.ts";
 

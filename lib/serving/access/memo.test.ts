@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { Memo } from "./memo.ts";
 
 test("the oldest results are evicted, so that callers cannot fill the memory", async () => {

@@ -1,4 +1,4 @@
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 
 /** A short-lived cache of results. Concurrent callers for the same key share one lookup. */

@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { type Dispatcher, Pool } from "undici";
 import type { AgentLink, AgentPod } from "#agent-link/port.ts";
 import { defaultCallMs } from "#api/gateway-api.ts";
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import type { FunctionEndpoint } from "./endpoints.ts";
 
 /** The connections to an agent are closed after this many milliseconds without a call. */

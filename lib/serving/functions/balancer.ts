@@ -1,4 +1,4 @@
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import type { FunctionEndpoint } from "./endpoints.ts";
 
 /** How long a replica that could not take a call is the last choice, in milliseconds. */

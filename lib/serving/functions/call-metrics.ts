@@ -1,8 +1,8 @@
 import type { FunctionMetrics } from "#api/function-api.ts";
 import { configMaps } from "#kube/builtin.ts";
-import type { Cancel } from "#kube/ports.ts";
 import type { Metric, Sample, Shown } from "#process/metrics.ts";
 import { seconds } from "#process/registry.ts";
+import type { Cancel } from "#system/ports.ts";
 import { Memo } from "../access/memo.ts";
 import { type Minute, parseReport, recordCall, reportOf, summarize } from "./recent-calls.ts";
 import { type ReportDeps, ReportWriter } from "./report-writer.ts";

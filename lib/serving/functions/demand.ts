@@ -1,5 +1,5 @@
 import { demandValidMs } from "#api/function-demand.ts";
-import { type Clock, sleep } from "#kube/ports.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import type { ReportWriter } from "./report-writer.ts";
 
 /** The interval between reports while no call is waiting, in milliseconds. */

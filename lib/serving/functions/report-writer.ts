@@ -1,6 +1,6 @@
 import { configMaps } from "#kube/builtin.ts";
-import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
+import type { Clock, Logger } from "#system/ports.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 
 export interface ReportDeps {

@@ -6,7 +6,6 @@ import { afterEach, describe, expect, test } from "vitest";
 import { readAll } from "#files/bytes.ts";
 import type { Files } from "#files/port.ts";
 import { openSystemFiles } from "#files/system-files.ts";
-import { systemRandom } from "#kube/system.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { ownerMarkerName } from "#stores/owner.ts";
 import {
@@ -22,6 +21,7 @@ import { storeContract } from "#stores/testing/contract.ts";
 import { type Faults, faultyFiles } from "#stores/testing/faulty-files.ts";
 import { createMemoryStore, memoryVolume } from "#stores/testing/memory-store.ts";
 import { stream } from "#stores/testing/streams.ts";
+import { systemRandom } from "#system/adapters.ts";
 
 /** Tests the volume's contents, beyond the store contract. `files` bypasses the store to inspect and corrupt them. */
 interface Subject {

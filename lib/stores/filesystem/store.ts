@@ -1,6 +1,5 @@
 import { dirname } from "node:path";
 import { type Files, isFilesError } from "#files/port.ts";
-import type { Random } from "#kube/ports.ts";
 import { blameStore, missingError, otherStoreError } from "#stores/errors.ts";
 import { checkSpace } from "#stores/free-space.ts";
 import {
@@ -29,6 +28,7 @@ import {
   type StoreOwner,
 } from "#stores/port.ts";
 import { only } from "#stores/streams.ts";
+import type { Random } from "#system/ports.ts";
 import { writeDurably } from "./write-durably.ts";
 
 export interface FilesystemStoreOptions {

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { S3Client } from "@aws-sdk/client-s3";
-import type { Clock } from "#kube/ports.ts";
 import { StoreRefusedError } from "#stores/port.ts";
+import type { Clock } from "#system/ports.ts";
 import type { BucketSpec } from "./descriptor.ts";
 import { explainCredentialErrors, podCredentials } from "./pod-credentials.ts";
 

@@ -4,8 +4,8 @@ import {
   HeadObjectCommand,
   type S3Client,
 } from "@aws-sdk/client-s3";
-import { type Clock, sleep } from "#kube/ports.ts";
 import { type PutOptions, StoreUnavailableError } from "#stores/port.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { formatDuration } from "#util/duration.ts";
 import { isMissing } from "./failures.ts";
 

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
-import type { Clock } from "#kube/ports.ts";
-import { systemClock } from "#kube/system.ts";
 import { minCheckedBytes } from "#stores/free-space.ts";
 import { only } from "#stores/streams.ts";
+import { systemClock } from "#system/adapters.ts";
+import type { Clock } from "#system/ports.ts";
 import { ScriptedS3 } from "#test/support/s3/scripted-server.ts";
 import { bucket, secretOf } from "#test/support/s3/versitygw.ts";
 import { createS3Store } from "./store.ts";

@@ -1,6 +1,6 @@
 /** S3 does not report free space, so the included store publishes it as an object (see the chart's `store.yaml`). */
 import { readAll } from "#files/bytes.ts";
-import { type Clock, sleep } from "#kube/ports.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import type { Bucket } from "./bucket.ts";
 
 const reportPath = "kruntimes-free-space";

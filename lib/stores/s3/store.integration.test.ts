@@ -1,13 +1,13 @@
 import { createHash, randomBytes } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { readAll } from "#files/bytes.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { cachesPath } from "#stores/location.ts";
 import { encodeOwner } from "#stores/owner.ts";
 import { isRetryable, type Store, StoreUnavailableError } from "#stores/port.ts";
 import { storeContract } from "#stores/testing/contract.ts";
 import { stream } from "#stores/testing/streams.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { refusal } from "#test/support/s3/objects.ts";
 import { type S3Fault, ScriptedS3 } from "#test/support/s3/scripted-server.ts";
 import { bucketSubject } from "#test/support/s3/subject.ts";

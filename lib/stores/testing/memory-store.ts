@@ -1,7 +1,7 @@
 import { MemoryFiles } from "#files/testing/memory-files.ts";
-import type { Random } from "#kube/ports.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import type { Store, StoreOwner } from "#stores/port.ts";
+import type { Random } from "#system/ports.ts";
 
 export interface MemoryStoreOptions {
   readonly owner: StoreOwner;

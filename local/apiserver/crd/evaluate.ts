@@ -1,4 +1,4 @@
-import { getOwn } from "#kube/json.ts";
+import { getOwn } from "#util/json-edit.ts";
 import { type FieldError, invalid, noField } from "../field-errors.ts";
 import { isObject, type JsonObject } from "../json.ts";
 import { indexByKeys } from "./list-types.ts";

@@ -1,5 +1,5 @@
-import { getOwn } from "#kube/json.ts";
 import { stableJson } from "#util/json.ts";
+import { getOwn } from "#util/json-edit.ts";
 import { duplicate, type FieldError } from "../field-errors.ts";
 import { isObject, type JsonObject } from "../json.ts";
 import type { SchemaNode } from "./schema-node.ts";

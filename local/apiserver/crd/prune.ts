@@ -1,4 +1,4 @@
-import { getOwn, setOwn } from "#kube/json.ts";
+import { getOwn, setOwn } from "#util/json-edit.ts";
 import { isObject, type JsonObject } from "../json.ts";
 import type { SchemaNode } from "./schema-node.ts";
 

@@ -1,4 +1,4 @@
-import { copyJson, deepFreeze } from "#kube/json.ts";
+import { copyJson, deepFreeze } from "#util/json-edit.ts";
 import { describeAll, type FieldError } from "../field-errors.ts";
 import { celTypeOf } from "./cel-type.ts";
 import { compileChecks } from "./checks.ts";

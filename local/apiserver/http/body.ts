@@ -1,10 +1,10 @@
 import { LineCounter, parseDocument } from "yaml";
 import { badRequest, unsupportedMediaType } from "#apiserver/errors.ts";
 import type { StatusError } from "#kube/transport.ts";
-import { MalformedMessageError } from "#kube/wire-reader.ts";
-import { checkYamlNesting } from "#kube/yaml.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { isTextDeeper, maxJsonDepth } from "#util/json.ts";
+import { MalformedMessageError } from "#util/protobuf-reader.ts";
+import { checkYamlNesting } from "#util/yaml-nesting.ts";
 import { duplicateFields, memberOffsets } from "./duplicates.ts";
 import { decodeProtobuf, UnknownMessageError } from "./protobuf/decode.ts";
 

@@ -4,7 +4,7 @@ import { invalid } from "#apiserver/field-errors.ts";
 import type { Kind } from "#apiserver/index.ts";
 import { isObject, type JsonObject } from "#apiserver/json.ts";
 import { type FieldType, type Models, modelOf } from "#apiserver/openapi/models.ts";
-import { mergePatch, setOwn } from "#kube/json.ts";
+import { mergePatch, setOwn } from "#util/json-edit.ts";
 import { type Body, duplicateText } from "./body.ts";
 
 /** A body without the fields that its kind does not have, and the warnings about them. */

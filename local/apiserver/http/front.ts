@@ -5,8 +5,8 @@ import type { ApiServer, Kind, StoredObject, UserInfo } from "#apiserver/index.t
 import { createOpenApi } from "#apiserver/openapi/documents.ts";
 import type { Models } from "#apiserver/openapi/models.ts";
 import { parseRoute, type Route } from "#apiserver/routes.ts";
-import type { Clock } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError, TransportError } from "#kube/transport.ts";
+import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { wantedForm } from "./accept.ts";
 import { readBody } from "./body.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { deepFreeze } from "#kube/json.ts";
+import { deepFreeze } from "#util/json-edit.ts";
 import { applyJsonPatch, type Operation, PatchApplyError, PatchSyntaxError, parseJsonPatch } from "./json-patch.ts";
 
 /** Examples of RFC 6902, appendix A, and what Kubernetes users stumble over. */

@@ -1,5 +1,5 @@
-import { getOwn, setOwn } from "#kube/json.ts";
 import { jsonEqual } from "#util/json.ts";
+import { getOwn, setOwn } from "#util/json-edit.ts";
 import { isObject, type JsonObject } from "../json.ts";
 
 /** JSON patch (RFC 6902). */

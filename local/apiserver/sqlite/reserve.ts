@@ -1,6 +1,6 @@
 import { rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import type { Cancel, Clock } from "#kube/ports.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 
 /**
  * Disk space that is held in reserve until the disk is full. Releasing it lets existing objects be updated, finish and be

@@ -2,8 +2,8 @@ import { diskFull } from "#apiserver/errors.ts";
 import { createMemoryStorage } from "#apiserver/memory-storage.ts";
 import type { Storage } from "#apiserver/storage.ts";
 import type { StoredObject } from "#apiserver/types.ts";
-import { deepFreeze } from "#kube/json.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { deepFreeze } from "#util/json-edit.ts";
 import { type Change, type Database, DiskFullError, type Row } from "./database.ts";
 import type { Reserve } from "./reserve.ts";
 

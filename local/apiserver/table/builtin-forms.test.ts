@@ -3,8 +3,8 @@ import { platformCrds } from "#apiserver/crds.ts";
 import type { StoredObject } from "#apiserver/index.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { builtinKinds } from "#apiserver/kinds/builtin.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { builtinForms } from "./builtin-forms.ts";
 import { formOf, tableOf } from "./table.ts";
 

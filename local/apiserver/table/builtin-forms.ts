@@ -1,6 +1,6 @@
 import type { StoredObject } from "#apiserver/index.ts";
 import { getPath, isObject } from "#apiserver/json.ts";
-import { age } from "#kube/human-duration.ts";
+import { age } from "#util/human-duration.ts";
 import { eventForm } from "./event-form.ts";
 import { items, number, size, text, texts } from "./fields.ts";
 import { ageColumn, column, nameColumn, type TableForm } from "./form.ts";

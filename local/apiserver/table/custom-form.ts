@@ -1,5 +1,5 @@
 import type { PrinterColumn } from "#apiserver/crd/types.ts";
-import { age } from "#kube/human-duration.ts";
+import { age } from "#util/human-duration.ts";
 import { nameColumn, type TableColumn, type TableForm } from "./form.ts";
 import { compileJsonPath } from "./json-path.ts";
 

@@ -1,5 +1,5 @@
 import { getPath } from "#apiserver/json.ts";
-import { age } from "#kube/human-duration.ts";
+import { age } from "#util/human-duration.ts";
 import { number, text } from "./fields.ts";
 import { column, type TableForm } from "./form.ts";
 

@@ -1,6 +1,6 @@
 import type { StoredObject } from "#apiserver/index.ts";
 import { isObject, type JsonObject } from "#apiserver/json.ts";
-import { age } from "#kube/human-duration.ts";
+import { age } from "#util/human-duration.ts";
 import { items, number, text } from "./fields.ts";
 import { ageColumn, column, nameColumn, type RowCondition, type TableForm } from "./form.ts";
 

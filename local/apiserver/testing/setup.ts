@@ -2,9 +2,9 @@ import type { KubeObject, New } from "#api/meta.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { StatusError } from "#kube/transport.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import type { CustomResourceDefinition, SchemaSource } from "../crd/types.ts";
 import { type ApiServer, type ApiServerOptions, createApiServer } from "../server.ts";
 

@@ -1,5 +1,5 @@
-import type { Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import type { Random } from "#system/ports.ts";
 import { type Context, timestamp } from "../context.ts";
 import { checkUnknown, copyBody, decodeObject, decodingContext, readFieldValidation } from "../decode.ts";
 import { alreadyExists, badRequest, methodNotAllowed, namespaceTerminating, noFreeName, notFound } from "../errors.ts";

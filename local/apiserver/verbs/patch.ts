@@ -1,6 +1,6 @@
-import { mergePatch } from "#kube/json.ts";
 import { StatusError } from "#kube/transport.ts";
 import { isObject } from "#util/json.ts";
+import { mergePatch } from "#util/json-edit.ts";
 import type { Context } from "../context.ts";
 import { checkUnknown, copyBody, type Decoded, decodeObject, readFieldValidation } from "../decode.ts";
 import { badRequest, invalidPatch, patchRejected, requestTooLarge, unsupportedMediaType } from "../errors.ts";

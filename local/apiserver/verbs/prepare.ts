@@ -1,5 +1,5 @@
-import { deepFreeze } from "#kube/json.ts";
 import { jsonEqual } from "#util/json.ts";
+import { deepFreeze } from "#util/json-edit.ts";
 import { type AdmissionRequest, admit } from "../admission.ts";
 import type { Context } from "../context.ts";
 import { invalidObject, invalidOptions } from "../errors.ts";

@@ -1,4 +1,4 @@
-import { getOwn, setOwn } from "#kube/json.ts";
+import { getOwn, setOwn } from "#util/json-edit.ts";
 import type { Context } from "../context.ts";
 import { copyBody } from "../decode.ts";
 import { badRequest, invalidObject, methodNotAllowed } from "../errors.ts";

@@ -1,8 +1,8 @@
 import { createServer, type ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import type { Clock, Logger } from "#kube/ports.ts";
 import { limitConnections } from "#process/server-limits.ts";
+import type { Clock, Logger } from "#system/ports.ts";
 import { listen } from "../listen.ts";
 import type { AgentAddress } from "../services/agent-address.ts";
 import type { ArtifactHttpRequest, ArtifactHttpResponse } from "./artifact-server.ts";

@@ -15,11 +15,11 @@ import { controllerRevisions } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
 import { createMemoryStore, memoryVolume } from "#stores/testing/memory-store.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { createArtifactServer } from "./artifact-server.ts";
 import { type ArtifactListener, listenForArtifacts } from "./artifact-server-http.ts";
 

@@ -9,7 +9,6 @@ import { controllerRevisions } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { loadJobDetails } from "#kube/job-details.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import {
@@ -19,6 +18,7 @@ import {
   type OpenedArtifact,
   StoreUnavailableError,
 } from "#stores/port.ts";
+import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { type ArtifactRequest, isRefOf, parseArtifactRequest } from "./artifact-request.ts";
 import { parseRange } from "./byte-range.ts";

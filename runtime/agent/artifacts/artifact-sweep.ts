@@ -12,11 +12,11 @@ import { controllerRevisions } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { loadJobDetails } from "#kube/job-details.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
 import { isSourceEntry, runUidOf } from "#stores/location.ts";
 import type { ArtifactStore, CacheStore } from "#stores/port.ts";
 import { isUploadEntry, uploadTargets } from "#stores/uploads.ts";
+import type { Clock, Logger } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";
 
 export interface SweepDeps {

@@ -7,7 +7,7 @@ import { createApiServer } from "#apiserver/index.ts";
 import { pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { silentLogger, systemClock, systemRandom } from "#kube/system.ts";
+import { silentLogger, systemClock, systemRandom } from "#system/adapters.ts";
 import { timestamp } from "#util/time.ts";
 import { collectionMarks } from "./collection-marks.ts";
 

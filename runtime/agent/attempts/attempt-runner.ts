@@ -4,7 +4,6 @@ import type { Amounts } from "#api/quantity.ts";
 import { isTerminal, requestsOf } from "#api/runs.ts";
 import { removePausedRun, removeRun } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
-import { type Cancel, sleep } from "#kube/ports.ts";
 import type { Interruption } from "#machines/attempt/events.ts";
 import {
   type AttemptEffect,
@@ -16,6 +15,7 @@ import {
 import { step } from "#machines/lib/settle.ts";
 import type { ExecutionId, ExecutorHealth } from "#runtime/executor-client.ts";
 import { maskedLogger } from "#runtime/logs/text-mask.ts";
+import { type Cancel, sleep } from "#system/ports.ts";
 import { stage, upload } from "../artifacts/transfer.ts";
 import { killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";

@@ -5,7 +5,6 @@ import { initialInputOf } from "#api/initial-input.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { limitAmounts } from "#api/limits.ts";
 import { podContainers } from "#api/pod-layout.ts";
-import { sleep } from "#kube/ports.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { sharesIn } from "#runtime/agent/sharing/background.ts";
 import {
@@ -20,6 +19,7 @@ import {
 } from "#runtime/executor-client.ts";
 import { Printed } from "#runtime/logs/printed.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
+import { sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { parseTime } from "#util/time.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";

@@ -1,5 +1,5 @@
 import { pods } from "#kube/builtin.ts";
-import { sleep } from "#kube/ports.ts";
+import { sleep } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";
 import type { AgentDeps } from "../deps.ts";
 

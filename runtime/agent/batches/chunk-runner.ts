@@ -1,8 +1,8 @@
 import { firstSegmentOf } from "#api/batches.ts";
 import type { ChunkReport, ChunkSpec } from "#api/kinds/chunk.ts";
 import { packIndexes } from "#api/packed-indexes.ts";
-import { sleep } from "#kube/ports.ts";
 import type { Segment } from "#stores/batch-results.ts";
+import { sleep } from "#system/ports.ts";
 import { exponentialDelay } from "#util/backoff.ts";
 import { type IndexSet, setOf, unite } from "#util/index-set.ts";
 import type { ItemDirectories } from "./item-directories.ts";

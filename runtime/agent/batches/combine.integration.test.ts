@@ -4,12 +4,12 @@ import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { packIndexes } from "#api/packed-indexes.ts";
 import { tarHeader } from "#files/tar-header.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { putSegment } from "#stores/batch-results.ts";
 import { only } from "#stores/streams.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { combine } from "./combine.ts";
 import { listArtifact } from "./list-artifact.ts";
 

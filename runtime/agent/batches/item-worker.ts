@@ -1,8 +1,8 @@
 import { maxItemOutputBytes } from "#api/batch-limits.ts";
 import { isFilesError } from "#files/port.ts";
-import type { Cancel } from "#kube/ports.ts";
 import type { Breach, ExecuteRequest, ExecutionEvent, ExecutionExit } from "#runtime/executor-client.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
+import type { Cancel } from "#system/ports.ts";
 import { formatDuration } from "#util/duration.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";

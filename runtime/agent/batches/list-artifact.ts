@@ -6,7 +6,6 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Items, ListedItems } from "#api/kinds/chunk.ts";
 import { maxUploadBytes, type UploadRef } from "#api/upload-api.ts";
 import { readAll } from "#files/bytes.ts";
-import { decodeText } from "#kube/text-file.ts";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { readTarGz } from "#runtime/artifacts/read-tar.ts";
 import { Guard } from "#runtime/artifacts/unpack.ts";
@@ -14,6 +13,7 @@ import { InputPacker } from "#stores/batch-inputs.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import { only } from "#stores/streams.ts";
 import { uploadTarget } from "#stores/uploads.ts";
+import { decodeText } from "#util/text-file.ts";
 import { PathBudget } from "./path-budget.ts";
 
 interface List extends Pick<Items, "format" | "contents"> {

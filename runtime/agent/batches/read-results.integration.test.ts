@@ -3,10 +3,10 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { writeLedger } from "#api/batch-ledger.ts";
 import { firstSegmentOf, linesOf } from "#api/batches.ts";
 import type { ResultsQuery } from "#api/gateway/batches.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { putSegment } from "#stores/batch-results.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { setOf } from "#util/index-set.ts";
 import { readResults } from "./read-results.ts";
 

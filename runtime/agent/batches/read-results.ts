@@ -6,9 +6,9 @@ import type { ResultsPage } from "#api/gateway/batches.ts";
 import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
 import type { ResultsRequest } from "#api/results-api.ts";
 import { readAll } from "#files/bytes.ts";
-import type { Clock } from "#kube/ports.ts";
 import { filesTarget, type ResultRange, resultRanges, type SegmentHeader } from "#stores/batch-results.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
+import type { Clock } from "#system/ports.ts";
 import {
   formatIndexes,
   has,

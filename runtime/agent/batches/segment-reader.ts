@@ -1,7 +1,8 @@
 /** Reads the segments for one page of results, and limits the time, the requests and the memory that the page uses. */
-import type { Clock } from "#kube/ports.ts";
+
 import { readSegment, type Segment, type SegmentHeader } from "#stores/batch-results.ts";
 import type { ArtifactStore } from "#stores/port.ts";
+import type { Clock } from "#system/ports.ts";
 
 /** The number of segments to read at the same time. */
 export const concurrentReads = 16;

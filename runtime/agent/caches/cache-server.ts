@@ -3,10 +3,10 @@
 import { CacheRequest, type CacheResponse } from "#api/cache-api.ts";
 import { checkSchema } from "#api/check-schema.ts";
 import type { Files } from "#files/port.ts";
-import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import { untilStalled } from "#runtime/artifacts/stall-timeout.ts";
 import { ArtifactMissingError, isRetryable } from "#stores/port.ts";
 import { abortable } from "#stores/streams.ts";
+import { type Clock, type Random, sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { retryTransient } from "../retry.ts";

@@ -1,6 +1,6 @@
 /** Executes the plan of an installation. The installer runs in the executor's container, which has the language. */
 import type { Files } from "#files/port.ts";
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import { formatDuration } from "#util/duration.ts";
 import type { CommandResult } from "../run-command.ts";
 import { InstallFailedError, type InstallPlan } from "./files.ts";

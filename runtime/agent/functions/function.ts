@@ -1,8 +1,8 @@
 import type { ApiStatus } from "#api/meta.ts";
-import type { Logger } from "#kube/ports.ts";
 import { failure, type MessageSocket } from "#kube/transport.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
+import type { Logger } from "#system/ports.ts";
 import { InstallFailedError } from "../dependencies/plan.ts";
 import type { FunctionAnswer, FunctionCall } from "./call.ts";
 import { findHandler, type Handler } from "./handler.ts";

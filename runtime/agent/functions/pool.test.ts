@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { CallFailedError, type FunctionAnswer, type FunctionCall } from "./call.ts";
 import { type PoolSettings, WorkerPool } from "./pool.ts";
 import type { Worker } from "./worker.ts";

@@ -1,4 +1,4 @@
-import type { Cancel, Clock, Logger } from "#kube/ports.ts";
+import type { Cancel, Clock, Logger } from "#system/ports.ts";
 import { CallFailedError, type CallFailure, type FunctionAnswer, type FunctionCall } from "./call.ts";
 import { RestartBackoff } from "./restart-backoff.ts";
 import type { Worker } from "./worker.ts";

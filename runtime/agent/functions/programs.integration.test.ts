@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { systemClock } from "#kube/system-clock.ts";
+import { systemClock } from "#system/clock.ts";
 import { programFiles } from "../handlers/program-files.ts";
 import { CallFailedError } from "./call.ts";
 import { ShellLink } from "./shell-link.ts";

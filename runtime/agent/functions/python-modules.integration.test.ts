@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { openSystemFiles } from "#files/system-files.ts";
-import { systemClock } from "#kube/system-clock.ts";
+import { systemClock } from "#system/clock.ts";
 import { programFiles } from "../handlers/program-files.ts";
 import { findHandler } from "./handler.ts";
 import { listenForWorkers } from "./worker-port.ts";

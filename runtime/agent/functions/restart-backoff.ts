@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "#kube/ports.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import { exponentialDelay } from "#util/backoff.ts";
 
 /** A crash can be an accident, so the first restarts are immediate. */

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { defaultLogLimits as limits } from "#runtime/logs/limits.ts";
 import { secretPatterns } from "#runtime/logs/masker.ts";
 import { RunLog } from "#runtime/logs/run-log.ts";
 import { MemorySink } from "#runtime/testing/memory-sink.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { WorkerOutput } from "./worker-output.ts";
 
 test.each([

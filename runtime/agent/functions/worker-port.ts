@@ -3,8 +3,8 @@ import { timingSafeEqual } from "node:crypto";
 import { chmod, rm } from "node:fs/promises";
 import { createServer, type Socket } from "node:net";
 import { dirname } from "node:path";
-import { type Clock, sleep } from "#kube/ports.ts";
 import { abstractName, hidesSockets } from "#runtime/link/abstract-socket.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { WorkerLink } from "./worker-link.ts";
 
 /** A worker that is expected to connect. */

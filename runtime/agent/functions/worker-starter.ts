@@ -1,5 +1,4 @@
 import type { Files } from "#files/port.ts";
-import type { Clock, Random } from "#kube/ports.ts";
 import {
   type ExecuteRequest,
   type ExecutionExit,
@@ -7,6 +6,7 @@ import {
   type ExecutorClient,
 } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { CommandOptions } from "../dependencies/installer.ts";
 import { ExecutorCalls } from "../executor-calls.ts";

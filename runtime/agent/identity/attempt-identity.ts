@@ -1,9 +1,9 @@
 import type { IdentityRequest } from "#api/kinds/program-identity.ts";
 import { identityErrors } from "#api/program-identity.ts";
-import { sleep } from "#kube/ports.ts";
 import { isTransient } from "#kube/transport.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { MissingReferenceError } from "#runtime/references/port.ts";
+import { sleep } from "#system/ports.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import type { AgentDeps } from "../deps.ts";
 import { retryTransient } from "../retry.ts";

@@ -1,6 +1,5 @@
 import { hash } from "node:crypto";
 import type { CodeEvent, CodeLanguage } from "#api/sessions/code.ts";
-import type { Clock } from "#kube/ports.ts";
 import type {
   ExecuteRequest,
   ExecutionExit,
@@ -8,6 +7,7 @@ import type {
   ExecutorClient,
   OutputStream,
 } from "#runtime/executor-client.ts";
+import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { launchOf } from "./launch.ts";

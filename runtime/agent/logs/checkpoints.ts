@@ -1,6 +1,6 @@
-import type { BasePorts, Cancel } from "#kube/ports.ts";
 import { logKey } from "#runtime/logs/spool.ts";
 import { isRetryable, type LogTarget } from "#stores/port.ts";
+import type { BasePorts, Cancel } from "#system/ports.ts";
 import { Semaphore } from "../semaphore.ts";
 
 /** How long new output waits for its upload. A lost Pod may lose 30 seconds, which leaves 10 for the upload itself. */

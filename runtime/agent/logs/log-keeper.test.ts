@@ -5,13 +5,13 @@ import { gunzipSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { LogRecord } from "#api/log-record.ts";
 import { readAll } from "#files/bytes.ts";
-import { silentLogger as logger } from "#kube/silent-logger.ts";
-import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { LogSpool } from "#runtime/logs/spool.ts";
 import { type Store, StoreRefusedError, StoreUnavailableError } from "#stores/port.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";
 import { stream } from "#stores/testing/streams.ts";
+import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
+import { silentLogger as logger } from "#system/silent-logger.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { type KeeperDeps, LogKeeper } from "./log-keeper.ts";
 
 const { signal } = new AbortController();

@@ -1,9 +1,9 @@
 import { createGzip } from "node:zlib";
 import type { Printable } from "#api/log-lines.ts";
-import type { BasePorts } from "#kube/ports.ts";
 import { type LogSpool, logKey, type OpenedLog } from "#runtime/logs/spool.ts";
 import { ArtifactMissingError, isRetryable, type LogStore, type LogTarget, type StoredRun } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
+import type { BasePorts } from "#system/ports.ts";
 import { retryTransient } from "../retry.ts";
 import { Semaphore } from "../semaphore.ts";
 import { type Reclaim, withReclaim } from "../storage/reclaimer.ts";

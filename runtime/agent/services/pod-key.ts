@@ -2,7 +2,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Clock, Random } from "#kube/ports.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import { type Certificate, loopbackCertificate } from "#tls/certificate.ts";
 
 /**

@@ -1,5 +1,4 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { Cancel, Clock } from "#kube/ports.ts";
 import { step } from "#machines/lib/settle.ts";
 import {
   newSession,
@@ -8,6 +7,7 @@ import {
   type SessionSnapshot,
   sessionMachine,
 } from "#machines/session/machine.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import { formatDuration } from "#util/duration.ts";
 import type { Service, ServiceLimits } from "./service.ts";
 

@@ -4,11 +4,11 @@ import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
-import { systemClock } from "#kube/system.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
-import { memoryLogger } from "#kube/testing/memory-logger.ts";
 import { failure } from "#kube/transport.ts";
 import { ArtifactMissingError } from "#stores/port.ts";
+import { systemClock } from "#system/adapters.ts";
+import { memoryLogger } from "#system/testing/memory-logger.ts";
 import type { Service } from "./service.ts";
 import { serveServices } from "./service-port.ts";
 

@@ -1,9 +1,9 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { ApiStatus } from "#api/meta.ts";
 import { readAll } from "#files/bytes.ts";
-import type { Clock } from "#kube/ports.ts";
 import { failure } from "#kube/transport.ts";
 import { ArtifactInvalidError, type ArtifactStore, isRetryable } from "#stores/port.ts";
+import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { parseJson } from "#util/json.ts";
 

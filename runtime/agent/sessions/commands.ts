@@ -1,5 +1,4 @@
 import type { CommandOperation, TerminalSize } from "#api/session-api.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { StopCause } from "#machines/session-operation/machine.ts";
 import {
   type ExecuteRequest,
@@ -11,6 +10,7 @@ import {
   ExecutorUnavailableError,
   executionKey,
 } from "#runtime/executor-client.ts";
+import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { lastEventOf, startFailureOf } from "./command-result.ts";

@@ -1,10 +1,10 @@
 import { posix } from "node:path";
 import { type SessionFailure, type SessionOperation, type SessionResult, sessionChunkBytes } from "#api/session-api.ts";
 import { type Files, FilesError, type FilesErrorCode, isFilesError } from "#files/port.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { abortable } from "#stores/streams.ts";
+import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { Extraction } from "./extract.ts";
 import { describeFile, Listings, maxDirectoryEntries } from "./listings.ts";

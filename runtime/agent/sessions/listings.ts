@@ -1,7 +1,7 @@
 import type { SessionFile, SessionResult } from "#api/session-api.ts";
 import { decodeName } from "#files/names.ts";
 import type { Entry, Files } from "#files/port.ts";
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import { partitionPoint } from "#util/partition-point.ts";
 import { timestamp } from "#util/time.ts";
 

@@ -1,9 +1,9 @@
 import { hash } from "node:crypto";
 import type { SessionFailure, SessionOperation, SessionResult } from "#api/session-api.ts";
-import type { Cancel } from "#kube/ports.ts";
 import type { SessionOperationEffect } from "#machines/session-operation/machine.ts";
 import { Interpreters, isCodeOperation } from "#runtime/agent/interpreters/interpreters.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import type { Cancel } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { checkOperation } from "./check-message.ts";
 import { dequeuedEvent } from "./command-result.ts";

@@ -1,6 +1,6 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { hasPauseRequestFailed } from "#api/pausing.ts";
-import { sleep } from "#kube/ports.ts";
+import { sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { writeStatus } from "../attempts/attempt-status.ts";

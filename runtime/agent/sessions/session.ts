@@ -6,11 +6,11 @@ import {
   type ServerMessage,
   sessionCloseCodes,
 } from "#api/session-api.ts";
-import { type Logger, sleep } from "#kube/ports.ts";
 import { failure, type MessageSocket } from "#kube/transport.ts";
 import { killGraceMs } from "#runtime/agent/deps.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
+import { type Logger, sleep } from "#system/ports.ts";
 import { JsonDepthError } from "#util/json.ts";
 import { checkMessage } from "./check-message.ts";
 import type { Operation } from "./operation.ts";

@@ -1,6 +1,6 @@
 import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import type { Run } from "#api/kinds/run.ts";
-import type { Logger } from "#kube/ports.ts";
+import type { Logger } from "#system/ports.ts";
 
 /**
  * On Kubernetes, the workspace volume has the same path in every Pod. The Pods of a local cluster have no mounts, so a session

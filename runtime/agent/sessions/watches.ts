@@ -1,7 +1,7 @@
 import { sessionChunkBytes } from "#api/session-api.ts";
 import type { FileEvent } from "#api/sessions/files.ts";
 import { type Files, FilesError, isFilesError } from "#files/port.ts";
-import { type Clock, sleep } from "#kube/ports.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { changesIn, droppedIn, type FileTree, readTree, type TreeOptions } from "./file-tree.ts";
 import type { Operation } from "./operation.ts";
 import { InvalidOperationError } from "./paths.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { memoryVolume } from "#stores/testing/memory-store.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { DiskSpace } from "./disk-space.ts";
 
 /** A volume with 950 usable bytes, whose executor has not noticed any download yet. */

@@ -2,8 +2,8 @@
 import { usableBytesOf } from "#api/disk-space.ts";
 import type { Files } from "#files/port.ts";
 import { type ClaimSpace, NoDiskSpaceError, type ReserveSpace } from "#files/space.ts";
-import { type Clock, sleep } from "#kube/ports.ts";
 import type { StorageUsage } from "#runtime/executor-client.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { size } from "#util/text.ts";
 
 interface Deps {

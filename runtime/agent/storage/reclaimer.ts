@@ -1,5 +1,5 @@
-import { type Clock, sleep } from "#kube/ports.ts";
 import { StoreUnavailableError } from "#stores/port.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 
 /** Returns when a sweep that began after the call has ended, or as soon as `signal` is aborted. */
 export type Reclaim = (signal: AbortSignal) => Promise<void>;

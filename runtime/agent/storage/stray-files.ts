@@ -2,7 +2,7 @@ import { runs } from "#api/resources.ts";
 import { unfinishedRuns } from "#api/runs.ts";
 import { runLayout } from "#files/layout.ts";
 import { listRuns, removeRun } from "#files/runs.ts";
-import { sleep } from "#kube/ports.ts";
+import { sleep } from "#system/ports.ts";
 import { isTransientApiError } from "../attempts/run-status-writer.ts";
 import type { AgentDeps } from "../deps.ts";
 import { retryTransient } from "../retry.ts";

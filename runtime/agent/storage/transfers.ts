@@ -13,9 +13,9 @@ import {
   type TransferReport,
 } from "#api/workspace-save.ts";
 import { pods } from "#kube/builtin.ts";
-import { sleep } from "#kube/ports.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { only } from "#stores/streams.ts";
+import { sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { retryTransient } from "../retry.ts";
 import { endBackground } from "../sharing/background.ts";

@@ -9,9 +9,9 @@ import type { Files } from "#files/port.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { prepareWorkspace } from "#files/workspaces.ts";
 import { pods } from "#kube/builtin.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemRandom } from "#kube/system.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { systemRandom } from "#system/adapters.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { sweepWorkspaces } from "./workspace-sweep.ts";
 

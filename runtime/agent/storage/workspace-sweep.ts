@@ -4,7 +4,7 @@ import { workspaceLayout } from "#files/layout.ts";
 import { listWorkspaces, readBinding, removeOrphanedWorkspace } from "#files/orphaned-workspaces.ts";
 import { pods } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { sleep } from "#kube/ports.ts";
+import { sleep } from "#system/ports.ts";
 import { pages } from "../artifacts/artifact-sweep.ts";
 import type { AgentDeps } from "../deps.ts";
 

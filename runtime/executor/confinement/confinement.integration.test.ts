@@ -3,7 +3,6 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync,
 import { constants, tmpdir } from "node:os";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type ConfinementMode, landlockAbis } from "#api/confinement.ts";
-import { systemClock } from "#kube/system-clock.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { directChannel } from "#runtime/link/direct-channel.ts";
 import { grpcChannel } from "#runtime/link/grpc-channel.ts";
@@ -11,6 +10,7 @@ import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { eventsOf, exitOf, outputOf } from "#runtime/testing/conformance-tools.ts";
 import { landlockAbi, withoutSystemCall } from "#runtime/testing/landlock.ts";
 import { startTestExecutor } from "#runtime/testing/test-executor.ts";
+import { systemClock } from "#system/clock.ts";
 
 async function startPod(mode: ConfinementMode, below: readonly string[] = []) {
   const root = mkdtempSync(`${tmpdir()}/confinement-`);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { guardedMemory } from "./guard.ts";
 
 const mebibyte = 2 ** 20;

@@ -2,10 +2,11 @@
  * Kills the largest execution shortly before the kernel would kill the whole container. It must poll, because the kernel's
  * notifications (`memory.high`, pressure) are configured by writing to the cgroup, which a container may not do.
  */
-import type { Cancel, Clock } from "#kube/ports.ts";
+
 import { membersOf } from "#runtime/executor/kill.ts";
 import type { Processes } from "#runtime/executor/proc-scan.ts";
 import { executionKey } from "#runtime/executor-client.ts";
+import type { Cancel, Clock } from "#system/ports.ts";
 import { type Memory, reserveOf } from "./port.ts";
 
 export interface GuardWorld {

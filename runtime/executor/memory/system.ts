@@ -1,8 +1,8 @@
 /** Adapter that selects the best available protection against a Run that uses all of the container's memory. */
 import { readlinkSync, rmSync, symlinkSync } from "node:fs";
-import type { Logger } from "#kube/ports.ts";
 import type { KillWorld } from "#runtime/executor/kill.ts";
 import type { ExecutorHealth } from "#runtime/executor-client.ts";
+import type { Logger } from "#system/ports.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { oomGroup, sizeOf, usageOf } from "./cgroup.ts";
 import { guardedMemory } from "./guard.ts";

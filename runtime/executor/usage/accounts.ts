@@ -1,6 +1,5 @@
 /** Measures all attempts of an executor periodically, and kills the processes of an attempt that exceeds a limit. */
 import type { LimitAmounts } from "#api/limits.ts";
-import type { Cancel } from "#kube/ports.ts";
 import type { Background } from "#runtime/executor/background.ts";
 import type { Marks } from "#runtime/executor/environment.ts";
 import { type KillWorld, killAll } from "#runtime/executor/kill.ts";
@@ -13,6 +12,7 @@ import {
   type ExecutorHealth,
   executionKey,
 } from "#runtime/executor-client.ts";
+import type { Cancel } from "#system/ports.ts";
 import { Account } from "./account.ts";
 import { memoryBreach, processBreach } from "./breaches.ts";
 import type { DiskGuard } from "./disk-guard.ts";

@@ -1,5 +1,5 @@
 /** The last known size of one directory, and the decision when to measure it again. */
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import type { Account } from "./account.ts";
 import type { DirectorySize } from "./disk-reader.ts";
 

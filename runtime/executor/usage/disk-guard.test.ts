@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { StorageBudget } from "#api/limits.ts";
-import { sleep } from "#kube/ports.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { sleep } from "#system/ports.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { Account } from "./account.ts";
 import { DiskGuard } from "./disk-guard.ts";
 import type { MeasureOptions } from "./disk-reader.ts";

@@ -4,8 +4,8 @@
  */
 import type { StorageBudget } from "#api/limits.ts";
 import { runParents, workspaceParents } from "#files/layout.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { Breach, StorageUsage } from "#runtime/executor-client.ts";
+import type { Clock } from "#system/ports.ts";
 import type { Account } from "./account.ts";
 import { diskBreach } from "./breaches.ts";
 import { DirectoryMeter } from "./directory-meter.ts";

@@ -2,7 +2,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { calmWorld } from "#test/simulation/calm-world.ts";
 import { resourceOf } from "#test/simulation/world.ts";
 

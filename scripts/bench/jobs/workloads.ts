@@ -1,5 +1,5 @@
 /** The work that `npm run bench -- jobs` measures, and the time that it would take without any overhead. */
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 
 /** The seconds for which each step of a job sleeps. */
 export type SleepingJob = readonly number[];

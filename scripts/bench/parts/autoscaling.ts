@@ -5,7 +5,7 @@ import { podContainers } from "#api/pod-layout.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
-import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
+import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";
 import { until } from "#test/integration/support/until.ts";
 import { podStartMs, replayBursts } from "../autoscaling/bursts.ts";
 import { plot } from "../autoscaling/plot.ts";

@@ -6,8 +6,8 @@ import { runs } from "#api/resources.ts";
 import { unfinishedRuns } from "#api/runs.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
-import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
 import { Semaphore } from "#runtime/agent/semaphore.ts";
+import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";
 import { timestamp } from "#util/time.ts";
 import type { ControlPlane } from "./control-plane.ts";
 

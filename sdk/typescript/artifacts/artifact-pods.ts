@@ -6,10 +6,10 @@ import { runtimes } from "#api/resources.ts";
 import { storeLocations } from "#api/store-location.ts";
 import { conditionOf, type Pod, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isForbidden } from "#kube/transport.ts";
 import { storeDescriptors, storeOfPod } from "#stores/descriptors.ts";
+import type { Clock } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
 
 /** The Pods that can read an artifact, or the reason why none can. */

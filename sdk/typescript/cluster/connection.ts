@@ -14,12 +14,12 @@ import {
   readKubeconfig,
 } from "#kube/kubeconfig.ts";
 import type { Client } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemClock } from "#kube/system-clock.ts";
-import { systemRandom } from "#kube/system-random.ts";
 import { apiAccess } from "#process/api-access.ts";
 import { findGateway } from "#sdk/gateway/address.ts";
 import { Gateway } from "#sdk/gateway/gateway.ts";
+import { systemClock } from "#system/clock.ts";
+import { systemRandom } from "#system/random.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import { errorMessage } from "#util/error-message.ts";
 
 /** Selects a cluster. */

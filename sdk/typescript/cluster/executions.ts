@@ -7,9 +7,9 @@ import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
-import type { Logger } from "#kube/ports.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
+import type { Logger } from "#system/ports.ts";
 
 /** The objects to wait for, in the requested order. */
 export interface Executions {

@@ -1,12 +1,12 @@
 /** Waiting with a time limit, with the same errors on both routes. */
 import type { KubeObject } from "#api/meta.ts";
 import { createClient } from "#kube/client.ts";
-import type { Clock } from "#kube/ports.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
+import type { Clock } from "#system/ports.ts";
 
 /** Options for waiting for a task or a WorkflowRun. */
 export interface WaitForOptions {

@@ -3,10 +3,10 @@ import { EventEmitter, on } from "node:events";
 import type { KubeObject } from "#api/meta.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { isGone, isTransient } from "#kube/transport.ts";
 import { type WatchObjectOptions, watchObject } from "#kube/watch-object.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 
 /** Waits until an object meets a condition. Returns undefined if the signal was aborted first. @throws DeletedError */
 export const waitUntil = <T extends KubeObject>(

@@ -2,10 +2,10 @@
 import { readFile } from "node:fs/promises";
 import { type Document, parseAllDocuments } from "yaml";
 import { apiVersionOf } from "#kube/builtin.ts";
-import { decodeText } from "#kube/text-file.ts";
-import { checkYamlNesting } from "#kube/yaml.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { isObject } from "#util/json.ts";
+import { decodeText } from "#util/text-file.ts";
+import { checkYamlNesting } from "#util/yaml-nesting.ts";
 import { keepWritten } from "./as-written.ts";
 import { asNew, type Definition, definitionKinds } from "./definition.ts";
 import { WorkflowFileError } from "./errors.ts";

@@ -1,10 +1,10 @@
 /** Chooses between the gateway and the API server for a call. A call takes the second way only if it provably has not started. */
 import { aggregatedCallPath } from "#api/function-api.ts";
 import { failureHeader } from "#api/gateway-api.ts";
-import type { Clock } from "#kube/ports.ts";
 import { StatusError, type Transport } from "#kube/transport.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { answerOf, NotConnectedError } from "#sdk/gateway/gateway.ts";
+import type { Clock } from "#system/ports.ts";
 import { type CallRoute, routeOf } from "./functions.ts";
 
 /** The API server does not serve function calls, because the platform is older or its extension API is disabled. */

@@ -1,7 +1,7 @@
 /** Adapter: reads the code of a function from the local disk. */
 import { readFile, stat } from "node:fs/promises";
-import { decodeText } from "#kube/text-file.ts";
 import { type PackedFolder, packFolder, warnAboutLeftOut } from "#sdk/source/pack-folder.ts";
+import { decodeText } from "#util/text-file.ts";
 import { FunctionCodeError } from "./code.ts";
 
 export async function readCode(path: string): Promise<string | PackedFolder> {

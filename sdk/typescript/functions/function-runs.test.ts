@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { deployFunctionRun } from "./function-runs.ts";
 

@@ -4,8 +4,8 @@ import { createApiServer } from "#apiserver/index.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { findGateway } from "./address.ts";
 
 test("a client trusts only the published CA, unless the ConfigMap adds the CAs of the system", async () => {

@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
 import { callIdHeader, failureHeader, nameForKey } from "#api/gateway-api.ts";
-import { systemClock } from "#kube/system-clock.ts";
+import { systemClock } from "#system/clock.ts";
 import { sha256 } from "#util/hash.ts";
 import { connectGateway } from "./connect.ts";
 import { Gateway } from "./gateway.ts";

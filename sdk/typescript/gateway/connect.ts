@@ -1,13 +1,13 @@
 import type { Task } from "#api/gateway-api.ts";
 import { createUserClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
-import { silentLogger as logger } from "#kube/silent-logger.ts";
-import { systemClock as clock } from "#kube/system-clock.ts";
-import { systemRandom as random } from "#kube/system-random.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { type KruntimesClient, kruntimesClient } from "#sdk/client.ts";
 import { type RetrySettings, retrying, retryTimeoutOf } from "#sdk/cluster/retrying.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { systemClock as clock } from "#system/clock.ts";
+import { systemRandom as random } from "#system/random.ts";
+import { silentLogger as logger } from "#system/silent-logger.ts";
 import { Gateway, type GatewayAddress } from "./gateway.ts";
 import { gatewayRoute } from "./route.ts";
 import { gatewaySessions } from "./session-route.ts";

@@ -1,11 +1,11 @@
 import { rollbackTarget } from "#api/functions.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
-import { systemClock } from "#kube/system-clock.ts";
 import type { FunctionBackend } from "#sdk/functions/client.ts";
 import { type AppliedFunction, rolloutOf } from "#sdk/functions/manage.ts";
 import { isSettled, isSuperseded } from "#sdk/functions/rollout.ts";
 import type { Scaling } from "#sdk/functions/scaling.ts";
 import { emitWarning } from "#sdk/warning.ts";
+import { systemClock } from "#system/clock.ts";
 import type { GatewayRequest } from "./gateway.ts";
 import type { TaskApi } from "./task-api.ts";
 

@@ -4,8 +4,8 @@ import { buildConnector, type Dispatcher, Pool } from "undici";
 import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
 import { statusError } from "#kube/http-status.ts";
 import type { Credentials } from "#kube/http-transport.ts";
-import type { Clock } from "#kube/ports.ts";
 import { type RawResponse, StatusError, TransportError } from "#kube/transport.ts";
+import type { Clock } from "#system/ports.ts";
 
 /** The URL of a gateway, and the CA that verifies its certificate. */
 export interface GatewayAddress {

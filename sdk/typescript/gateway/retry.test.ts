@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { Clock } from "#kube/ports.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
+import type { Clock } from "#system/ports.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { withRetries } from "./retry.ts";
 
 /** Returns the virtual times of all attempts of a request that always fails. */

@@ -1,6 +1,6 @@
-import { backoff } from "#kube/backoff.ts";
-import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
+import { backoff } from "#system/backoff.ts";
+import { type Clock, type Random, sleep } from "#system/ports.ts";
 
 const firstPauseMs = 100;
 const longestPauseMs = 5000;

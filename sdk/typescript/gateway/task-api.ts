@@ -2,11 +2,11 @@ import { json } from "node:stream/consumers";
 import { nameForKey, type Task } from "#api/gateway-api.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
-import type { Clock, Random } from "#kube/ports.ts";
 import { TransportError } from "#kube/transport.ts";
 import { Download } from "#sdk/artifacts/download.ts";
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import type { SubmitOptions } from "#sdk/cluster/create-once.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import type { Gateway, GatewayRequest } from "./gateway.ts";
 import { shortRetryMs, withRetries } from "./retry.ts";
 

@@ -1,7 +1,7 @@
 import type { LogGroup, LogItem, LogSnapshot } from "#api/log-api.ts";
-import { backoff } from "#kube/backoff.ts";
-import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import { isTransient, StatusError } from "#kube/transport.ts";
+import { backoff } from "#system/backoff.ts";
+import { type Clock, type Random, sleep } from "#system/ports.ts";
 
 /** The initial and maximum delay before reopening the stream, in milliseconds. The delay doubles each time. */
 const firstPauseMs = 100;

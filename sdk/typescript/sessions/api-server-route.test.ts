@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { runs, runtimes } from "#api/resources.ts";
-import { systemRandom as random } from "#kube/system.ts";
+import { systemRandom as random } from "#system/adapters.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { apiServerSessions } from "./api-server-route.ts";
 import { sessionRun } from "./open.ts";

@@ -7,7 +7,7 @@ import type {
 } from "#api/session-api.ts";
 import type { ProcessInfo, SignalName } from "#api/sessions/processes.ts";
 import { readAll } from "#files/bytes.ts";
-import type { Random } from "#kube/ports.ts";
+import type { Random } from "#system/ports.ts";
 import { millisecondsOf } from "../durations.ts";
 import type { SessionConnection } from "./connection.ts";
 import { OperationFailedError, withOutput } from "./errors.ts";

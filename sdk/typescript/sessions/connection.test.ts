@@ -1,11 +1,11 @@
 import { getEventListeners } from "node:events";
 import { PassThrough } from "node:stream";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { sleep } from "#kube/ports.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { failure, type MessageSocket, StatusError, TransportError } from "#kube/transport.ts";
 import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
+import { sleep } from "#system/ports.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ConnectedSession } from "./connected.ts";
 import { SessionConnection } from "./connection.ts";
 import type { Content } from "./sandbox.ts";

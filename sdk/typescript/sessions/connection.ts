@@ -8,9 +8,9 @@ import {
   type SessionOperation,
   sessionCloseCodes,
 } from "#api/session-api.ts";
-import { backoff } from "#kube/backoff.ts";
-import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import { type MessageSocket, SocketClosedError, StatusError, TransportError } from "#kube/transport.ts";
+import { backoff } from "#system/backoff.ts";
+import { type Clock, type Random, sleep } from "#system/ports.ts";
 import { OperationFailedError, SessionEndedError } from "./errors.ts";
 import { RemoteOperation } from "./remote-operation.ts";
 

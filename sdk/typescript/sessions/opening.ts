@@ -1,7 +1,7 @@
 /** Logic that both clients share for waiting until a session has a Pod, and for handling its abort signal. */
 
-import type { Clock } from "#kube/ports.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
+import type { Clock } from "#system/ports.ts";
 import { formatDuration } from "#util/duration.ts";
 import { SessionEndedError, SessionOpenTimeoutError } from "./errors.ts";
 

@@ -12,11 +12,11 @@ import {
   uploadPath,
 } from "#api/upload-api.ts";
 import { readAll } from "#files/bytes.ts";
-import { type Clock, sleep } from "#kube/ports.ts";
-import { systemClock } from "#kube/system-clock.ts";
 import { type ApiRequest, failure, isForbidden, StatusError, TransportError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import type { Gateway } from "#sdk/gateway/gateway.ts";
+import { systemClock } from "#system/clock.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
 
 /** Sends one request of the Upload API to a Runtime. */

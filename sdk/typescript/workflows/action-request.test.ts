@@ -4,10 +4,10 @@ import type { WorkflowActionStatus } from "#api/kinds/workflow-action.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import type { Clock } from "#kube/ports.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import { actionFailureReasons } from "#machines/workflow-action/machine.ts";
+import type { Clock } from "#system/ports.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import {
   ActionError,

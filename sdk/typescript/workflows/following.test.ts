@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from "vitest";
 import { workflows } from "#api/resources.ts";
 import { createClient } from "#kube/client.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import type { Transport } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 import { hasEarlierAttempts } from "./step-runs.ts";
 import { StepStreams } from "./step-streams.ts";

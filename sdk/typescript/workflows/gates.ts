@@ -1,9 +1,9 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { createInformer } from "#kube/informer.ts";
-import type { Logger } from "#kube/ports.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { gateSelector } from "#sdk/workflows/gate-selector.ts";
+import type { Logger } from "#system/ports.ts";
 
 /** A step that waits for a Resume. */
 export interface Gate {

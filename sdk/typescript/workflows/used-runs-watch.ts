@@ -4,9 +4,9 @@ import { labels } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import type { UsedRuns } from "./used-runs.ts";
 

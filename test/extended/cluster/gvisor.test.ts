@@ -7,10 +7,10 @@ import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { conditionOf } from "#kube/builtin.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import { findGateway } from "#sdk/gateway/address.ts";
 import { connectGateway } from "#sdk/index.ts";
 import { openSession } from "#sdk/sessions/open.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { forward } from "#test/cluster/forward.ts";
 import {
   bashRun,

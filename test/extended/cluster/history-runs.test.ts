@@ -6,7 +6,7 @@ import { labels } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { history } from "#cli/doctor/history/check.ts";
 import type { Client } from "#kube/resource.ts";
-import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
+import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { clientAs } from "#test/cluster/platform.ts";
 import { adminClient, kubectl, until, untilGone } from "#test/cluster/support.ts";
 import { install, uninstall } from "#test/cluster/two-command.ts";

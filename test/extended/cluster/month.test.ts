@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { createInformer } from "#kube/informer.ts";
-import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
+import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";
 import { drainNode, nodeNames } from "#test/cluster/nodes.ts";
 import { script } from "#test/cluster/setup.ts";
 import { adminClient, kubectl, nodeAddress, testNamespace } from "#test/cluster/support.ts";

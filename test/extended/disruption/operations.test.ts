@@ -7,8 +7,8 @@ import { beforeAll, expect, inject, onTestFinished, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { runs } from "#api/resources.ts";
 import { namespaces, pods } from "#kube/builtin.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { KrtUser } from "#test/cluster/krt.ts";
 import {
   bashRun,

@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { createClient } from "#kube/client.ts";
-import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
 import type { MessageSocket, Transport } from "#kube/transport.ts";
 import { openSession } from "#sdk/sessions/open.ts";
+import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { crash } from "#test/cluster/inside.ts";
 import { crashControlPlane } from "#test/cluster/leader.ts";
 import { bashRuntime, clientAs, installPlatform, readyRuntime, release } from "#test/cluster/platform.ts";

@@ -10,12 +10,12 @@ import { type E2bServerOptions, serveE2b } from "#gateway/e2b/server.ts";
 import { createClient } from "#kube/client.ts";
 import type { ApiHandler } from "#kube/in-process-transport.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { silentLogger as logger } from "#kube/silent-logger.ts";
-import { systemClock as clock } from "#kube/system-clock.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { messageSocket } from "#kube/web-socket.ts";
 import { Session } from "#runtime/agent/sessions/session.ts";
 import { SimulatedExecutor } from "#runtime/testing/simulated-executor.ts";
+import { systemClock as clock } from "#system/clock.ts";
+import { silentLogger as logger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { server } from "./requests.ts";
 
 export const namespace = "default";

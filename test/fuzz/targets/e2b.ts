@@ -8,7 +8,7 @@ import { encodeE2bKey } from "#api/e2b.ts";
 import { interpreterPort } from "#gateway/e2b/router.ts";
 import type { E2bServerOptions } from "#gateway/e2b/server.ts";
 import { issueToken } from "#gateway/e2b/tokens.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import { mutatedBytes } from "../mutate.ts";
 import { jsonText, mutatedJson } from "../mutate-json.ts";
 import { defineTarget } from "../target.ts";

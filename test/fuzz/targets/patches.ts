@@ -3,8 +3,8 @@ import fc from "fast-check";
 import { applyJsonPatch, PatchApplyError, PatchSyntaxError, parseJsonPatch } from "#apiserver/patch/json-patch.ts";
 import { mergeNodeOf } from "#apiserver/patch/merge-keys.ts";
 import { strategicMerge } from "#apiserver/patch/strategic-merge.ts";
-import { deepFreeze, mergePatch } from "#kube/json.ts";
 import { isDeeper } from "#util/json.ts";
+import { deepFreeze, mergePatch } from "#util/json-edit.ts";
 import { mutatedJson } from "../mutate-json.ts";
 import { defineTarget } from "../target.ts";
 

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { loadSync } from "@grpc/proto-loader";
 import fc from "fast-check";
-import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { type Codec, createCodec } from "#runtime/proto/codec.ts";
 import type { Field } from "#runtime/proto/field.ts";
 import { schema } from "#runtime/proto/gen/schema.gen.ts";
+import { MalformedMessageError } from "#util/protobuf-reader.ts";
 import { mutatedBytes } from "../mutate.ts";
 import { defineTarget } from "../target.ts";
 

@@ -4,9 +4,9 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { serveGateway } from "#gateway/server.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { tokenOf } from "#serving/access/access.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import { startChromium } from "./browser.ts";
 
 test("a page from an allowed origin calls the gateway and reads its errors, and other pages cannot", async () => {

@@ -7,8 +7,8 @@ import { text } from "node:stream/consumers";
 import { generateKeyPair, SignJWT } from "jose";
 import { SingleSignOn } from "#console/server/single-sign-on.ts";
 import { trustingFetch } from "#console/server/trusting-fetch.ts";
-import type { Clock } from "#kube/ports.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
+import type { Clock } from "#system/ports.ts";
 
 /** Groups as Microsoft Entra ID names them. They compress worse than any realistic names. */
 export const uuidGroups = (count: number): string[] => Array.from({ length: count }, () => randomUUID());

@@ -4,10 +4,10 @@ import { reviewMs } from "#console/server/permissions.ts";
 import { type Console, serveConsole } from "#console/server/server.ts";
 import type { SingleSignOn } from "#console/server/single-sign-on.ts";
 import { createClient } from "#kube/client.ts";
-import type { Clock } from "#kube/ports.ts";
-import { silentLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { type ApiRequest, failure, StatusError, type Transport } from "#kube/transport.ts";
+import { silentLogger, systemClock, systemRandom } from "#system/adapters.ts";
+import type { Clock } from "#system/ports.ts";
 
 /** The tokens that the cluster knows, each with the namespaces that it can access. */
 export type Tokens = Map<string, readonly string[]>;

@@ -14,8 +14,8 @@ import { namespaces } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client } from "#kube/resource.ts";
-import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
 import { localArchiveApi } from "#local/archive-api.ts";
+import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";
 import { namespace } from "#test/integration/support/cluster.ts";
 import { timestamp } from "#util/time.ts";
 

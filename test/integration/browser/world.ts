@@ -3,7 +3,7 @@ import { runtimes } from "#api/resources.ts";
 import { type OwnConsole, ownConsole } from "#console/server/own-console.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
 import { startChromium } from "./browser.ts";
 

@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { fakeEnvironment } from "#cli/testing/fake-environment.ts";
-import { systemClock } from "#kube/system-clock.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
+import { systemClock } from "#system/clock.ts";
 import { krtHere } from "../support/krt-in-process.ts";
 
 /** Set `KRT_EVERY=1` to test every step. */

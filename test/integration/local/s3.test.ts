@@ -3,12 +3,12 @@ import { CreateMultipartUploadCommand, ListMultipartUploadsCommand } from "@aws-
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runtimes, workflowRuns } from "#api/resources.ts";
 import { secrets } from "#kube/builtin.ts";
-import { systemClock as clock } from "#kube/system.ts";
 import { connect } from "#sdk/index.ts";
 import { createS3Client } from "#stores/s3/client.ts";
 import { createS3Store } from "#stores/s3/store.ts";
 import { storeContract } from "#stores/testing/contract.ts";
 import { stream } from "#stores/testing/streams.ts";
+import { systemClock as clock } from "#system/adapters.ts";
 import { bashRuntime, namespace, TestCluster } from "#test/integration/support/cluster.ts";
 import { bucketSubject } from "#test/support/s3/subject.ts";
 import {

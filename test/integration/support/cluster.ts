@@ -10,11 +10,11 @@ import { actions, persistentWorkspaces, runs, runtimes, workflowRuns, workflows 
 import { apiVersionOf, type Pod, persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import type { Transport } from "#kube/transport.ts";
 import { type Cluster, type ClusterOptions, startCluster } from "#local/cluster.ts";
 import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
+import { silentLogger } from "#system/silent-logger.ts";
 import { componentEntry } from "./entry.ts";
 import { until } from "./until.ts";
 

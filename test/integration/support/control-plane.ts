@@ -7,10 +7,10 @@ import { createClient } from "#kube/client.ts";
 import type { Controller } from "#kube/controller.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { isNotFound } from "#kube/transport.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 /** Controllers on the embedded API server, under virtual time. */
 export class ControlPlane {

@@ -6,8 +6,8 @@ import { openLogFile } from "#cli/system/log-file.ts";
 import { systemMachine } from "#cli/system/machine.ts";
 import { systemStateDirectories } from "#cli/system/state-directories.ts";
 import { fakeEnvironment, fakeFiles } from "#cli/testing/fake-environment.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
+import { systemClock, systemRandom } from "#system/adapters.ts";
 import { componentEntry, programOf } from "./entry.ts";
 
 /** A command's exit code and output. */

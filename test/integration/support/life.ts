@@ -3,9 +3,9 @@ import { createWorkflowActionController } from "#controllers/workflow-action/ind
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { type Transport, TransportError } from "#kube/transport.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import type { ControlPlane } from "./control-plane.ts";
 
 /** One lifetime of the controllers, which ends at a write. Only stored state survives it. */

@@ -2,8 +2,9 @@
  * Runs a local cluster in a separate process, for tests that kill or measure it (`node local-server.ts DIRECTORY`). It notifies
  * its parent when it is serving, and reports its resource usage on request.
  */
-import { silentLogger, systemClock, systemRandom } from "#kube/system.ts";
+
 import { startCluster } from "#local/cluster.ts";
+import { silentLogger, systemClock, systemRandom } from "#system/adapters.ts";
 import { componentEntry } from "./entry.ts";
 
 const cluster = await startCluster({

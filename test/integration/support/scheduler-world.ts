@@ -10,10 +10,10 @@ import { createScheduler, type Scheduler } from "#controllers/scheduler/index.ts
 import { controllerReference, type Pod, pods, type ReplicaSet, replicaSets, type Volume } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import type { Logger } from "#kube/ports.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import type { Logger } from "#system/ports.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 const crds = readdirSync("crds").map((file) => parse(readFileSync(`crds/${file}`, "utf8")) as CustomResourceDefinition);
 export const namespace = "default";

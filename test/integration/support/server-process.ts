@@ -5,8 +5,8 @@ import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import type { Client } from "#kube/resource.ts";
-import { silentLogger, systemClock, systemRandom } from "#kube/system.ts";
 import type { Transport } from "#kube/transport.ts";
+import { silentLogger, systemClock, systemRandom } from "#system/adapters.ts";
 
 export interface Usage {
   /** Processor time of all its threads so far. */

@@ -1,5 +1,5 @@
 import { setImmediate as turn } from "node:timers/promises";
-import type { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import type { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 /** The number of event loop turns in which all immediate work finishes. */
 const turns = 30;

@@ -7,9 +7,9 @@ import { createActionInbox } from "#controllers/workflow-run/actions/inbox.ts";
 import { createEffects, type EffectsOptions } from "#controllers/workflow-run/children/effects.ts";
 import type { advance } from "#controllers/workflow-run/run/advance.ts";
 import type { Found, ObservedState, Source } from "#controllers/workflow-run/run/context.ts";
-import { mergePatch } from "#kube/json.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { StatusError } from "#kube/transport.ts";
+import { silentLogger } from "#system/silent-logger.ts";
+import { mergePatch } from "#util/json-edit.ts";
 import {
   all,
   applyWrite,

@@ -1,7 +1,7 @@
 /** The events that make jobs move: deleted Pods, drained nodes and long gates. */
 import { runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
-import { sleep } from "#kube/ports.ts";
+import { sleep } from "#system/ports.ts";
 import type { Nodes } from "../nodes.ts";
 import type { World } from "../world.ts";
 import { Person } from "./person.ts";

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
-import { systemClock } from "#kube/system.ts";
 import { createS3Store } from "#stores/s3/store.ts";
 import type { StoreSubject } from "#stores/testing/contract.ts";
+import { systemClock } from "#system/adapters.ts";
 import { bucket, secretOf } from "./versitygw.ts";
 
 /** Creates a fresh prefix in a server's bucket, for the store contract tests. */

@@ -12,7 +12,7 @@ import {
   type YAMLError,
 } from "yaml";
 import { fieldPath, type PathSegment } from "#api/field-error.ts";
-import { checkYamlNesting, YamlNestingError } from "#kube/yaml.ts";
+import { checkYamlNesting, YamlNestingError } from "#util/yaml-nesting.ts";
 import type { Json, Scalar } from "../../runner-protocol.ts";
 import { error, type Finding, type Position, warning } from "./model.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { MalformedMessageError } from "#kube/wire-reader.ts";
+import { MalformedMessageError } from "#util/protobuf-reader.ts";
 import { decodeProtobuf, UnknownMessageError } from "./decode.ts";
 
 /** A varint. */

@@ -1,6 +1,6 @@
 import { isObject, type JsonObject } from "#apiserver/json.ts";
-import { setOwn } from "#kube/json.ts";
-import { MalformedMessageError, WireReader } from "#kube/wire-reader.ts";
+import { setOwn } from "#util/json-edit.ts";
+import { MalformedMessageError, WireReader } from "#util/protobuf-reader.ts";
 import { messages } from "./messages.ts";
 
 /** The prefix that Kubernetes puts before a protobuf object. */

@@ -1,4 +1,4 @@
-import type { Random } from "#kube/ports.ts";
+import type { Random } from "../ports.ts";
 
 /**
  * Creates a deterministic source of randomness. The same seed gives the same numbers on every machine (sfc32, seeded by

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import type { Random } from "#kube/ports.ts";
+import type { Random } from "./ports.ts";
 
 /** Real chance. */
 export const systemRandom: Random = {

@@ -1,5 +1,5 @@
 /**
- * All access to the outside world goes through these ports. Production passes the system adapters from `kube/system.ts`, and the
+ * All access to the outside world goes through these ports. Production passes the system adapters from `lib/system/adapters.ts`, and the
  * simulation passes virtual adapters. A lint rule prevents direct access in all other files.
  */
 
@@ -35,16 +35,6 @@ export interface BasePorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-}
-
-/** Emits Kubernetes Events. It never throws and never blocks the caller. */
-export interface Recorder {
-  event(
-    about: { apiVersion: string; kind: string; name: string; namespace?: string; uid?: string },
-    type: "Normal" | "Warning",
-    reason: string,
-    message: string,
-  ): void;
 }
 
 /** Waits `ms` on a clock, or until the signal is aborted (then it returns early, without an error). */

@@ -1,5 +1,5 @@
-import { type Clock, sleep } from "#kube/ports.ts";
 import type { Work } from "#util/work.ts";
+import { type Clock, sleep } from "./ports.ts";
 
 /**
  * How long work runs before it yields to the event loop, in milliseconds. Timers and responses are delayed by at most this plus

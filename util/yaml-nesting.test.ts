@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { checkYamlNesting, YamlNestingError } from "./yaml.ts";
+import { checkYamlNesting, YamlNestingError } from "./yaml-nesting.ts";
 
 /** Functions that nest one value in the given number of lists and maps. */
 const forms: Record<string, (levels: number) => string> = {

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 
 test("the logger writes JSON lines to stderr, includes errors and causes, and respects its level", async () => {
   const program = `
-    import { createLogger } from "#kube/system.ts";
+    import { createLogger } from "./adapters.ts";
     const logger = createLogger("scheduler", "info");
     logger.debug("not shown");
     logger.info("bound", { run: "ns/a" });

@@ -1,7 +1,7 @@
 /** An adapter that reads a response as it arrives, without the stream that undici's `request` would create. */
 import type { Dispatcher } from "undici";
 import { abortableCall } from "#kube/abortable-call.ts";
-import { Pieces, type PiecesOptions } from "#kube/pieces.ts";
+import { Pieces, type PiecesOptions } from "#system/pieces.ts";
 
 export interface StreamedAnswer extends Pick<Dispatcher.ResponseData, "statusCode" | "headers"> {
   /** Readable once. Stopping early closes the connection. */

@@ -1,6 +1,6 @@
 /** The real implementations of the ports. Only adapters and process entry points import this file. */
 import { pino } from "pino";
-import type { Logger } from "#kube/ports.ts";
+import type { Logger } from "./ports.ts";
 
 export type LogLevel = "debug" | "info" | "warn" | "error" | "silent";
 
@@ -33,6 +33,6 @@ export function createLogger(component: string, level: LogLevel = "info", fd = 2
   };
 }
 
-export { silentLogger } from "#kube/silent-logger.ts";
-export { systemClock } from "#kube/system-clock.ts";
-export { systemRandom } from "#kube/system-random.ts";
+export { systemClock } from "./clock.ts";
+export { systemRandom } from "./random.ts";
+export { silentLogger } from "./silent-logger.ts";

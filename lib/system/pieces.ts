@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "#kube/ports.ts";
+import type { Cancel, Clock } from "./ports.ts";
 
 /** A piece is full at this many bytes. The source is paused until the piece is taken. */
 export const pieceBytes = 128 * 1024;

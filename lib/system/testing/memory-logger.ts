@@ -1,4 +1,4 @@
-import type { Logger } from "#kube/ports.ts";
+import type { Logger } from "../ports.ts";
 
 /** A logger whose lines a test can read, as `{level, message, ...fields}`. */
 export function memoryLogger(): Logger & { readonly lines: Readonly<Record<string, unknown>>[] } {

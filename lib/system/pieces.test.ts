@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { busyBytes, Pieces, pieceBytes } from "#kube/pieces.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { busyBytes, Pieces, pieceBytes } from "./pieces.ts";
+import { VirtualClock } from "./testing/virtual-clock.ts";
 
 const gatherMs = 10;
 

@@ -1,5 +1,5 @@
-import type { Random } from "#kube/ports.ts";
 import { exponentialDelay } from "#util/backoff.ts";
+import type { Random } from "./ports.ts";
 
 /**
  * Returns the delay after `failures` consecutive failures. It doubles each time up to `max`, with a jitter of 50% to 150% so

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { copyJson, deepFreeze, diffMergePatch, mergePatch } from "#kube/json.ts";
+import { copyJson, deepFreeze, diffMergePatch, mergePatch } from "./json-edit.ts";
 
 /** The table of RFC 7386, appendix A. */
 const rfc: [unknown, unknown, unknown][] = [

@@ -1,7 +1,7 @@
 /** A controllable clock for tests and simulation. It is an adapter, because it yields to pending promises with `setImmediate`. */
 import { setImmediate as turn } from "node:timers/promises";
-import { Heap } from "#kube/heap.ts";
-import type { Cancel, Clock } from "#kube/ports.ts";
+import { Heap } from "#util/heap.ts";
+import type { Cancel, Clock } from "../ports.ts";
 
 interface Timer {
   readonly due: number;

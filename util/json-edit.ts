@@ -1,7 +1,6 @@
 /** JSON helpers that the built-in `JSON` lacks: copying without serializing, and merge patches. */
 
-import type { Json } from "#api/meta.ts";
-import { isObject, jsonEqual, maxJsonDepth } from "#util/json.ts";
+import { isObject, type Json, jsonEqual, maxJsonDepth } from "./json.ts";
 
 type Members = Record<string, unknown>;
 

@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { Heap } from "#kube/heap.ts";
-import { sleep } from "#kube/ports.ts";
-import { systemClock, systemRandom } from "#kube/system.ts";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { Heap } from "#util/heap.ts";
+import { systemClock, systemRandom } from "../adapters.ts";
+import { sleep } from "../ports.ts";
+import { seededRandom } from "./seeded-random.ts";
+import { VirtualClock } from "./virtual-clock.ts";
 
 test("timers fire in order of due time, then of creation, and see their own due time", () => {
   const clock = new VirtualClock(1000);

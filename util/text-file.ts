@@ -1,4 +1,4 @@
-import { tryOrUndefined } from "#util/fallback.ts";
+import { tryOrUndefined } from "./fallback.ts";
 
 /** Byte order marks, which identify a file's encoding. PowerShell writes UTF-16 with a mark, and YAML requires support for it. */
 const marks: readonly (readonly [encoding: string, bytes: readonly number[]])[] = [

@@ -2,7 +2,7 @@
  * The real clock. It is separate from `system.ts`, so that a small process (the executor) can use it without the logging
  * library.
  */
-import type { Clock } from "#kube/ports.ts";
+import type { Clock } from "./ports.ts";
 
 /** A longer `setTimeout` overflows 32 bits and fires at once. */
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
