@@ -4,7 +4,7 @@ import { formatDuration, parseDuration } from "#util/duration.ts";
 import { fnv1a32, hash8, sha256 } from "#util/hash.ts";
 import { jsonBytes, jsonEqual, stableJson } from "#util/json.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { amountsOf, wholeNumber } from "./quantity.ts";
+import { amountsOf, wholeNumber } from "./kubernetes/quantity.ts";
 
 const durations: Record<string, { text: string | undefined; ms: number | undefined }> = {
   seconds: { text: "90s", ms: 90_000 },

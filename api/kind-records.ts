@@ -3,16 +3,16 @@
  * that `krt` can read the records without loading the schema library.
  */
 
-import { batchEntry } from "./batches.ts";
-import { inputArtifacts } from "./input-artifacts.ts";
+import { inputArtifacts } from "./artifacts/input-artifacts.ts";
+import { batchEntry } from "./batches/children.ts";
 import type { ArtifactRef } from "./kinds/artifact-ref.ts";
 import type { Items } from "./kinds/chunk.ts";
 import type { RunSpec } from "./kinds/run.ts";
 import type { KubeObject } from "./meta.ts";
 import * as resources from "./resources.ts";
-import { isTerminal } from "./runs.ts";
-import { submittedSources } from "./source-references.ts";
-import { pendingRestore } from "./workspace-save.ts";
+import { isTerminal } from "./runs/spec.ts";
+import { submittedSources } from "./sources/references.ts";
+import { pendingRestore } from "./workspaces/save.ts";
 
 /** A column of `kubectl get`. Columns with priority 1 appear only with `-o wide`. */
 export interface Column {

@@ -1,7 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { findCondition, isTrue, removeCondition, setCondition } from "./conditions.ts";
-import { fieldPath, formatFieldError } from "./field-error.ts";
+import { fieldPath, formatFieldError } from "./kubernetes/field-error.ts";
 import {
   childRunName,
   childWorkflowRunName,
@@ -11,9 +10,10 @@ import {
   replicaSetName,
   snapshotName,
 } from "./names.ts";
-import { backoffAfter, isRetried, isTerminal, modeOf, requestsOf, retryOf, timeoutOf } from "./runs.ts";
-import { capacityOf, drainTimeoutOf, replicasOf } from "./runtimes.ts";
-import { hasEnded } from "./workflow-phases.ts";
+import { backoffAfter, isRetried, isTerminal, modeOf, requestsOf, retryOf, timeoutOf } from "./runs/spec.ts";
+import { capacityOf, drainTimeoutOf, replicasOf } from "./runtimes/spec.ts";
+import { findCondition, isTrue, removeCondition, setCondition } from "./status/conditions.ts";
+import { hasEnded } from "./workflows/phases.ts";
 
 const bound = { type: "Bound", status: "True", reason: "Bound", message: "to p1" } as const;
 

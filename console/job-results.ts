@@ -1,8 +1,8 @@
 /** The results of a run's jobs, without their steps. The page imports only the types. */
 import { Type } from "@sinclair/typebox";
-import { Count, Flag, type Infer, Model, Resource, Text } from "#api/contract.ts";
-import { Enum } from "#api/schema.ts";
-import { jobPhases } from "#api/workflow-phases.ts";
+import { Count, Flag, type Infer, Model, Resource, Text } from "#api/schema/contract.ts";
+import { Enum } from "#api/schema/kind.ts";
+import { jobPhases } from "#api/workflows/phases.ts";
 
 const matrix = Type.Optional(Resource<unknown>("The values of the matrix instance."));
 

@@ -3,7 +3,7 @@
  * page.
  */
 import type { ApiStatus, KubeObject } from "#api/meta.ts";
-import type { ClientMessage, ServerMessage as SessionMessage } from "#api/session-api.ts";
+import type { ClientMessage, ServerMessage as SessionMessage } from "#api/sessions/api.ts";
 import type { OverflowCookies } from "./schemas.ts";
 import type { Changes, RelayedFrame } from "./socket-schemas.ts";
 

@@ -1,9 +1,9 @@
 /** The requests and responses of the console's routes. The page imports only their types, through protocol.ts. */
 import { Type } from "@sinclair/typebox";
-import { Closed, Count, Flag, type Infer, Model, Resource, Text } from "#api/contract.ts";
 import type { Approvers, StepSpec } from "#api/kinds/job.ts";
 import { type WorkflowActionSpec, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
-import { Enum, MapOf, Time } from "#api/schema.ts";
+import { Closed, Count, Flag, type Infer, Model, Resource, Text } from "#api/schema/contract.ts";
+import { Enum, MapOf, Time } from "#api/schema/kind.ts";
 
 export const LoginRequest = Type.Object(
   {

@@ -1,9 +1,9 @@
 /** The messages on the console's WebSockets. The page imports only their types, through protocol.ts. */
 import { type TSchema, Type } from "@sinclair/typebox";
-import { Closed, Count, Flag, type Infer, Resource, Text } from "#api/contract.ts";
 import { LogItem } from "#api/gateway/logs.ts";
 import type { ApiStatus, KubeObject } from "#api/meta.ts";
-import { Enum } from "#api/schema.ts";
+import { Closed, Count, Flag, type Infer, Resource, Text } from "#api/schema/contract.ts";
+import { Enum } from "#api/schema/kind.ts";
 import { watchable } from "./watchable.ts";
 
 const Marker = (description: string) => Type.Literal(true, { description });

@@ -1,9 +1,9 @@
 /** Reads what agents report in the Leases of their Pods. */
 
-import type { ConfinementReport } from "#api/confinement.ts";
-import { parseSpace } from "#api/disk-space.ts";
 import { annotations } from "#api/labels.ts";
-import { type DiskReport, maxEvictions } from "#api/workspace-eviction.ts";
+import type { ConfinementReport } from "#api/runtimes/confinement.ts";
+import { parseSpace } from "#api/workspaces/disk-space.ts";
+import { type DiskReport, maxEvictions } from "#api/workspaces/eviction.ts";
 import type { Lease } from "#kube/builtin.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 

@@ -1,9 +1,9 @@
-import { annotatedGroups, inheritedGroups } from "#api/concurrency-groups.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { isIgnoredAfterRestore } from "#api/kubernetes/restored.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import {
@@ -18,12 +18,12 @@ import {
   workflowRuns,
   workflows,
 } from "#api/resources.ts";
-import { isIgnoredAfterRestore } from "#api/restored.ts";
-import { isTerminal } from "#api/runs.ts";
-import { isTrial } from "#api/trials.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
-import { dependsOnStore } from "#api/workspace-save.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { annotatedGroups, inheritedGroups } from "#api/workflows/concurrency-groups.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { isTrial } from "#api/workflows/trials.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
+import { dependsOnStore } from "#api/workspaces/save.ts";
 import type { Archive } from "#archive/port.ts";
 import { leases, type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";

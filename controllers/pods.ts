@@ -1,5 +1,5 @@
-import { type PodSpace, parseSpace } from "#api/disk-space.ts";
 import { annotations, labels } from "#api/labels.ts";
+import { type PodSpace, parseSpace } from "#api/workspaces/disk-space.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import { disruptionOf } from "#kube/pod-disruption.ts";
 

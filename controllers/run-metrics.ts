@@ -1,6 +1,6 @@
-import { runFailureReasons } from "#api/reasons.ts";
-import { isTerminal } from "#api/runs.ts";
-import { capacityOf } from "#api/runtimes.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
+import { runFailureReasons } from "#api/status/reasons.ts";
 import { conditionOf } from "#kube/builtin.ts";
 import { by, type Metric, type Shown } from "#process/metrics.ts";
 import { bytes, seconds } from "#process/registry.ts";

@@ -1,10 +1,10 @@
-import { findCondition } from "#api/conditions.ts";
 import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { Condition, KubeObject } from "#api/meta.ts";
-import type { Reason } from "#api/reasons.ts";
-import { defaultGateMessage, hasEnded } from "#api/workflow-phases.ts";
+import { findCondition } from "#api/status/conditions.ts";
+import type { Reason } from "#api/status/reasons.ts";
+import { defaultGateMessage, hasEnded } from "#api/workflows/phases.ts";
 import { apiVersionOf } from "#kube/builtin.ts";
 import type { Recorder } from "#kube/recorder.ts";
 import type { ResourceType } from "#kube/resource.ts";

@@ -1,8 +1,8 @@
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { keyOf } from "#api/meta.ts";
-import { isTrial } from "#api/trials.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { by, type Metric } from "#process/metrics.ts";
 import { parseTime } from "#util/time.ts";
 import { type Entry, firstOpenTime, recordedEntries } from "#workflows/scheduled-run.ts";

@@ -1,10 +1,10 @@
-import { archivable, archivedResource, archivedWorkflowRuns, archiveGroup, archiveVersion } from "#api/archive-api.ts";
-import { functionsGroup, functionsVersion } from "#api/function-api.ts";
-import { logsGroup, logsVersion } from "#api/log-api.ts";
+import { archivable, archivedResource, archivedWorkflowRuns, archiveGroup, archiveVersion } from "#api/archive/api.ts";
+import { uploadsGroup, uploadsVersion } from "#api/artifacts/upload-api.ts";
+import { resultsGroup, resultsVersion } from "#api/batches/results-api.ts";
+import { functionsGroup, functionsVersion } from "#api/functions/api.ts";
+import { logsGroup, logsVersion } from "#api/logs/api.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
-import { resultsGroup, resultsVersion } from "#api/results-api.ts";
-import { sessionsGroup, sessionsVersion } from "#api/session-api.ts";
-import { uploadsGroup, uploadsVersion } from "#api/upload-api.ts";
+import { sessionsGroup, sessionsVersion } from "#api/sessions/api.ts";
 
 interface Subresource {
   readonly subresource: string;

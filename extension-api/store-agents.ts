@@ -1,9 +1,9 @@
 /** Reaches a Runtime's artifact store through its agents, because this service has neither the volumes nor the Secrets of any store. */
 import type { AgentLink } from "#agent-link/port.ts";
-import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
+import { describeStore } from "#api/artifacts/store-location.ts";
+import { noAgentReason } from "#api/artifacts/upload-api.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { describeStore } from "#api/store-location.ts";
-import { noAgentReason } from "#api/upload-api.ts";
+import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
 import { readAll } from "#files/bytes.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { statusError } from "#kube/http-status.ts";

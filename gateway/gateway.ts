@@ -2,7 +2,7 @@ import type { FastifyInstance } from "fastify";
 import type { AgentLink } from "#agent-link/port.ts";
 import type { PortSite } from "#agent-link/port-urls.ts";
 import { SessionRelay } from "#agent-link/session-relay.ts";
-import { failureHeader } from "#api/gateway-api.ts";
+import { failureHeader } from "#api/gateway/api.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import type { KeyPair } from "#process/http-server.ts";
 import { serveOpenApi } from "#process/openapi.ts";

@@ -1,7 +1,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { expect, test } from "vitest";
-import { callPath } from "#api/gateway-api.ts";
+import { callPath } from "#api/gateway/api.ts";
 import { expectValidOpenApi, operationsOf, publicOperationsOf } from "#test/support/openapi.ts";
 import { gatewayDocument } from "#test/support/served-documents.ts";
 

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";

@@ -6,8 +6,8 @@ import {
   archivedResource,
   archivedWorkflowRuns,
   maxArchivePage,
-} from "#api/archive-api.ts";
-import { hasArchiveFinalizer } from "#api/archive-state.ts";
+} from "#api/archive/api.ts";
+import { hasArchiveFinalizer } from "#api/archive/state.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiVersion } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";

@@ -1,4 +1,4 @@
-import { type ArtifactLifetime, callerOf, lifetimeOf } from "#api/artifact-expiry.ts";
+import { type ArtifactLifetime, callerOf, lifetimeOf } from "#api/artifacts/expiry.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";

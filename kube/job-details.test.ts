@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { changesBetween, pageName } from "#api/job-changes.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { changesBetween, pageName } from "#api/workflows/job-changes.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { controllerRevisions } from "#kube/builtin.ts";

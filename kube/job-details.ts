@@ -1,8 +1,8 @@
-/** Loads the jobs of large WorkflowRuns, so that readers see the same status for a run of any size. See `api/job-changes.ts`. */
+/** Loads the jobs of large WorkflowRuns, so that readers see the same status for a run of any size. See `api/workflows/job-changes.ts`. */
 
-import { applyChanges, type JobStatuses, pageName } from "#api/job-changes.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { WatchEvent } from "#api/meta.ts";
+import { applyChanges, type JobStatuses, pageName } from "#api/workflows/job-changes.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { ResourceClient } from "#kube/resource.ts";

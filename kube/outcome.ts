@@ -1,4 +1,4 @@
-import type { Reason } from "#api/reasons.ts";
+import type { Reason } from "#api/status/reasons.ts";
 
 /** The four possible outcomes of a pass over a key. */
 export type Outcome =

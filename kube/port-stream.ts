@@ -1,6 +1,6 @@
-/** A TCP connection to a port in a session, carried by a WebSocket. api/session-ports.ts describes the protocol. */
+/** A TCP connection to a port in a session, carried by a WebSocket. api/sessions/port-protocol.ts describes the protocol. */
 import { Duplex } from "node:stream";
-import { sessionChunkBytes } from "#api/session-api.ts";
+import { sessionChunkBytes } from "#api/sessions/api.ts";
 import type { PortRequest, PortResponse } from "#api/sessions/ports.ts";
 import { failure, type MessageSocket, StatusError, TransportError } from "./transport.ts";
 

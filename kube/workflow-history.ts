@@ -1,11 +1,11 @@
 /** Finds the runs that have done the work of a Workflow, in the cluster and in the archive. */
-import { archiveSelector } from "#api/archive-api.ts";
+import { archiveSelector } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { isIgnoredAfterRestore } from "#api/kubernetes/restored.ts";
 import { labels } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { isIgnoredAfterRestore } from "#api/restored.ts";
-import { isTrial } from "#api/trials.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { listArchived } from "./archive-client.ts";
 import { createSummaryClient, listAll } from "./client.ts";
 import type { Client } from "./resource.ts";

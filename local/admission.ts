@@ -1,5 +1,5 @@
 import { isKind } from "#api/crd/kinds.ts";
-import { formatFieldError } from "#api/field-error.ts";
+import { formatFieldError } from "#api/kubernetes/field-error.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { AdmissionRequest, AdmissionRule, MutationRule, UserInfo, Violation } from "#apiserver/index.ts";

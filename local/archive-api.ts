@@ -1,4 +1,4 @@
-import { archiveRoot } from "#api/archive-api.ts";
+import { archiveRoot } from "#api/archive/api.ts";
 import { methodNotAllowed } from "#apiserver/errors.ts";
 import type { Extensions } from "#apiserver/extensions.ts";
 import { handleArchiveRequest, incompleteListWarning } from "#extension-api/archive/handler.ts";

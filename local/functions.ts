@@ -1,7 +1,7 @@
 import Fastify from "fastify";
 import type { AgentLink } from "#agent-link/port.ts";
-import { functionsRoot } from "#api/function-api.ts";
-import { demandRef } from "#api/function-demand.ts";
+import { functionsRoot } from "#api/functions/api.ts";
+import { demandRef } from "#api/functions/demand.ts";
 import type { DirectHandler } from "#apiserver/http/listener.ts";
 import { functionApi } from "#extension-api/functions/routes.ts";
 import { configMaps } from "#kube/builtin.ts";

@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
 import type { AgentLink } from "#agent-link/port.ts";
 import type { PortSite } from "#agent-link/port-urls.ts";
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import type { UserInfo } from "#apiserver/index.ts";
 import type { SandboxSettings } from "#gateway/e2b/sandbox.ts";
 import { serveE2b } from "#gateway/e2b/server.ts";

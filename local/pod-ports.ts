@@ -1,4 +1,4 @@
-import { podPorts } from "#api/pod-layout.ts";
+import { podPorts } from "#api/runtimes/pod-layout.ts";
 import { pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";

@@ -1,4 +1,4 @@
-import { resultsPath, resultsRoot } from "#api/results-api.ts";
+import { resultsPath, resultsRoot } from "#api/batches/results-api.ts";
 import { methodNotAllowed, noSuchResource } from "#apiserver/errors.ts";
 import type { Extensions } from "#apiserver/extensions.ts";
 import { groups } from "#extension-api/groups.ts";

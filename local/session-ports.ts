@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
 import { issuePortUrl, type PortUrlDeps } from "#agent-link/port-urls.ts";
-import { sessionsRoot, sessionsVersion } from "#api/session-api.ts";
+import { sessionsRoot, sessionsVersion } from "#api/sessions/api.ts";
 import { methodNotAllowed, noSuchResource } from "#apiserver/errors.ts";
 import type { Extensions } from "#apiserver/extensions.ts";
 import { type PortServerOptions, servePorts } from "#gateway/ports/server.ts";

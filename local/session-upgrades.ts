@@ -1,5 +1,5 @@
 import type { SessionRelay } from "#agent-link/session-relay.ts";
-import { sessionsRoot, sessionsVersion } from "#api/session-api.ts";
+import { sessionsRoot, sessionsVersion } from "#api/sessions/api.ts";
 import type { Upgrades } from "#apiserver/http/upgrades.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 

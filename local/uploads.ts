@@ -1,4 +1,4 @@
-import { uploadsRoot, uploadsVersion } from "#api/upload-api.ts";
+import { uploadsRoot, uploadsVersion } from "#api/artifacts/upload-api.ts";
 import { methodNotAllowed, noSuchResource } from "#apiserver/errors.ts";
 import type { Extensions } from "#apiserver/extensions.ts";
 import type { StoreAgentDeps } from "#extension-api/store-agents.ts";

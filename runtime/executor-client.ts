@@ -3,9 +3,10 @@
  * `grpc-executor-client.ts` talks to the Pod's executor (or a custom Runtime Server), and `simulated-executor.ts` runs programs
  * described as data under a {@link Clock}.
  */
-import type { ConfinementReport } from "#api/confinement.ts";
+
 import type { RunUsage } from "#api/kinds/limits.ts";
-import type { LimitAmounts, LimitReason } from "#api/limits.ts";
+import type { LimitAmounts, LimitReason } from "#api/runs/limits.ts";
+import type { ConfinementReport } from "#api/runtimes/confinement.ts";
 
 /** One attempt of one Run. An attempt number never starts twice. */
 export interface ExecutionId {

@@ -2,7 +2,7 @@ import { stringify } from "yaml";
 import { type CustomResourceDefinition, customResourceDefinition } from "#api/crd/crd.ts";
 import { kinds } from "#api/crd/kinds.ts";
 import { group } from "#api/labels.ts";
-import type { CelRule } from "#api/schema.ts";
+import type { CelRule } from "#api/schema/kind.ts";
 import { statusRules } from "#machines/policies/status-rules.ts";
 
 /** Renders crds/*.yaml, with one CustomResourceDefinition per kind, including the transitions that its statechart allows. */

@@ -2,8 +2,8 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { Type } from "@sinclair/typebox";
 import { expect, test } from "vitest";
-import { Count, Flag, Model, Text } from "#api/contract.ts";
-import { MapOf } from "#api/schema.ts";
+import { Count, Flag, Model, Text } from "#api/schema/contract.ts";
+import { MapOf } from "#api/schema/kind.ts";
 import { modelsModule, renderPythonModels } from "./generate-python-models.ts";
 
 async function python(module: string, program: string): Promise<string[]> {

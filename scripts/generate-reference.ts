@@ -1,5 +1,5 @@
 import { kinds } from "#api/crd/kinds.ts";
-import { reasonGroups, reasons } from "#api/reasons.ts";
+import { reasonGroups, reasons } from "#api/status/reasons.ts";
 import { renderPythonClient } from "./generate-python-client.ts";
 import { renderPythonModels } from "./generate-python-models.ts";
 import { cell, table } from "./markdown.ts";

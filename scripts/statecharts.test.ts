@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createMachine } from "xstate";
-import { type Reason, reasons } from "#api/reasons.ts";
+import { type Reason, reasons } from "#api/status/reasons.ts";
 import { lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { renderAll, testsOf } from "./statecharts.ts";

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type Reason, reasons } from "#api/reasons.ts";
+import { type Reason, reasons } from "#api/status/reasons.ts";
 import { type Lifecycle, lifecycles } from "#machines/index.ts";
 import { describe, type StatechartModel } from "#machines/lib/describe.ts";
 import type { Diagram } from "#machines/lib/diagram.ts";

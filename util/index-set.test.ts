@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
+import { packIndexes, unpackIndexes } from "#api/batches/packed-indexes.ts";
 import {
   formatIndexes,
   has,

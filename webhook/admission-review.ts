@@ -1,5 +1,5 @@
 import { isKind, kinds } from "#api/crd/kinds.ts";
-import { type FieldError, formatFieldError } from "#api/field-error.ts";
+import { type FieldError, formatFieldError } from "#api/kubernetes/field-error.ts";
 import { group } from "#api/labels.ts";
 import type { ApiStatus, KubeObject } from "#api/meta.ts";
 import { readRequester } from "#kube/requester.ts";

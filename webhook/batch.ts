@@ -1,5 +1,5 @@
 /** The admission rules for Batches that need the requester or other objects. */
-import { controllingBatch } from "#api/batches.ts";
+import { controllingBatch } from "#api/batches/children.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batchAsRun, inBatch } from "#api/validation/batch.ts";
 import { type Check, checkCreatePermission, type Review } from "./check.ts";

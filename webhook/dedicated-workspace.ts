@@ -1,5 +1,5 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
 import { type Check, checkCreatePermission } from "./check.ts";
 import { admitted } from "./verdict.ts";
 

@@ -1,6 +1,6 @@
 import { annotations } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { trialDefinitions } from "#api/trials.ts";
+import { trialDefinitions } from "#api/workflows/trials.ts";
 import { isObject } from "#util/json.ts";
 import { emptyApproverErrors } from "#workflows/approvers.ts";
 import { type FieldError, under } from "#workflows/field-error.ts";

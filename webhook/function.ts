@@ -1,9 +1,9 @@
 /** The admission rules for Functions that need the requester or other objects. */
 
-import { controllingFunction } from "#api/functions.ts";
+import { controllingFunction } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { inTemplate, templateAsRun } from "#api/validation/function.ts";
 import { duplicate } from "#api/validation/rule.ts";
 import { jsonEqual } from "#util/json.ts";

@@ -1,4 +1,4 @@
-import { inputArtifacts } from "#api/input-artifacts.ts";
+import { inputArtifacts } from "#api/artifacts/input-artifacts.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { under } from "#workflows/field-error.ts";

@@ -1,4 +1,4 @@
-import { archivedWorkflowRuns } from "#api/archive-api.ts";
+import { archivedWorkflowRuns } from "#api/archive/api.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";

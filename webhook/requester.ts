@@ -2,8 +2,9 @@
  * Records who created a WorkflowAction. This webhook is skipped while it is unavailable, so that a Stop still works. The chart's
  * requester policy rejects forged values, and the CRD rejects changes.
  */
-import { maxIdentityLength, maxRequesterGroups } from "#api/identity.ts";
+
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
+import { maxIdentityLength, maxRequesterGroups } from "#api/kubernetes/identity.ts";
 import type { Requester } from "#kube/requester.ts";
 import { isObject, jsonEqual } from "#util/json.ts";
 import type { Review } from "./check.ts";

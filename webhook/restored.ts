@@ -1,5 +1,5 @@
+import { isRestored, unrestorableResources } from "#api/kubernetes/restored.ts";
 import { labels } from "#api/labels.ts";
-import { isRestored, unrestorableResources } from "#api/restored.ts";
 import type { Review } from "./check.ts";
 import { admitted, type Verdict } from "./verdict.ts";
 

@@ -1,8 +1,8 @@
-import type { FieldError } from "#api/field-error.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
-import { identityErrors } from "#api/program-identity.ts";
-import { referencesOf, requiredKeys, unlistedErrors } from "#api/references.ts";
+import type { FieldError } from "#api/kubernetes/field-error.ts";
+import { referencesOf, requiredKeys, unlistedErrors } from "#api/runs/references.ts";
+import { identityErrors } from "#api/runtimes/program-identity.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { unreadable } from "#workflows/artifacts.ts";
 import type { Check } from "./check.ts";

@@ -1,8 +1,8 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { labels } from "#api/labels.ts";
 import { invalid } from "#api/validation/rule.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
-import { savedArchive } from "#api/workspace-save.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
+import { savedArchive } from "#api/workspaces/save.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { Check, Review } from "./check.ts";
 import type { Lookups } from "./lookups.ts";

@@ -1,7 +1,7 @@
 /** The admission rules for the `source.artifact` of a Workflow or a trial. */
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { type DeclaredSource, submittedSources } from "#api/source-references.ts";
+import { type DeclaredSource, submittedSources } from "#api/sources/references.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { isSourceEntry, runUidOf } from "#stores/location.ts";
 import { jsonEqual } from "#util/json.ts";

@@ -1,5 +1,5 @@
+import { describeStore } from "#api/artifacts/store-location.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { describeStore } from "#api/store-location.ts";
 import type { Check } from "./check.ts";
 import { admitted, verdictOf } from "./verdict.ts";
 

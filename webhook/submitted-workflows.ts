@@ -1,11 +1,11 @@
 /** Validates `spec.github.workflows`. The CRD has no schema for the specs, because that would slow down every status write. */
 
 import { Ajv, type ValidateFunction } from "ajv";
-import { type FieldError, fieldPath } from "#api/field-error.ts";
 import { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { trialDefinitions } from "#api/trials.ts";
+import { type FieldError, fieldPath } from "#api/kubernetes/field-error.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { trialDefinitions } from "#api/workflows/trials.ts";
 import { submittedFinder } from "#workflows/submitted.ts";
 import type { Lookups } from "./lookups.ts";
 

@@ -5,12 +5,12 @@
 import { Ajv, type ErrorObject } from "ajv";
 import { kinds } from "#api/crd/kinds.ts";
 import { pruned } from "#api/crd/pruned.ts";
-import { type FieldError, fieldPath } from "#api/field-error.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { type TrialDefinition, trialDefinitions } from "#api/trials.ts";
+import { type FieldError, fieldPath } from "#api/kubernetes/field-error.ts";
 import { validateCreate } from "#api/validation/index.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { type TrialDefinition, trialDefinitions } from "#api/workflows/trials.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
 import { stringConditionWarnings } from "#workflows/string-conditions.ts";
 import { definitionWarnings } from "./definition-warnings.ts";

@@ -1,5 +1,5 @@
-import type { Cause } from "#api/causes.ts";
-import type { FieldError } from "#api/field-error.ts";
+import type { FieldError } from "#api/kubernetes/field-error.ts";
+import type { Cause } from "#api/status/causes.ts";
 
 /** A warning for the requester. If it is about a field, `krt workflow lint` also shows its position and its advice. */
 export type Warning = string | FieldError;

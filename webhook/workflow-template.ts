@@ -1,7 +1,7 @@
 /** The admission rules for Workflows and Actions. */
 
-import type { FieldError } from "#api/field-error.ts";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
+import type { FieldError } from "#api/kubernetes/field-error.ts";
 import { jsonEqual } from "#util/json.ts";
 import { changedByYaml } from "#workflows/changed-by-yaml.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";

@@ -1,6 +1,6 @@
-import { causes } from "#api/causes.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
+import { causes } from "#api/status/causes.ts";
 import { invalid } from "#api/validation/rule.ts";
 import type { Requester } from "#kube/requester.ts";
 import { errorMessage } from "#util/error-message.ts";

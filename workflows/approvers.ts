@@ -1,9 +1,9 @@
 /** The rules for who may approve a gate. */
 
-import { unknownUser } from "#api/identity.ts";
 import type { Approvers } from "#api/kinds/job.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { unknownUser } from "#api/kubernetes/identity.ts";
 import { annotations } from "#api/labels.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { type FieldError, listOf, under } from "./field-error.ts";

@@ -1,8 +1,8 @@
+import { describeStore, storeLocations } from "#api/artifacts/store-location.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunArtifactInput } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { describeStore, storeLocations } from "#api/store-location.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { listOf } from "./field-error.ts";
 import { instanceKey } from "./matrix.ts";

@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { labelValue, scheduledRunName } from "#api/names.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import type { Schedule } from "./plain/triggers.ts";

@@ -3,7 +3,7 @@ import { annotations, labels } from "#api/labels.ts";
 import type { NewMeta } from "#api/meta.ts";
 import { labelValue } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { isTrial } from "#api/trials.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { controllerReference } from "#kube/builtin.ts";
 
 /** The owners of a WorkflowRun's child. */

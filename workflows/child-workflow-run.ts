@@ -4,7 +4,7 @@ import { apiVersion } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { childWorkflowRunName } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { isTrial } from "#api/trials.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { childMeta, shareAnnotations } from "./child-meta.ts";
 import type { InputValue } from "./inputs.ts";
 

@@ -4,7 +4,7 @@ import { apiVersion, workspaceFinalizer } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { jobWorkspaceName } from "#api/names.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
-import { awaitsFirstRun } from "#api/workspace-binding.ts";
+import { awaitsFirstRun } from "#api/workspaces/binding.ts";
 import type { WorkspaceFacts } from "#machines/workflow-action/partial-jobs.ts";
 import { childMeta } from "./child-meta.ts";
 

@@ -1,6 +1,6 @@
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
-import { podLossReasons } from "#api/reasons.ts";
-import { defaultBackoffMs } from "#api/runs.ts";
+import { defaultBackoffMs } from "#api/runs/spec.ts";
+import { podLossReasons } from "#api/status/reasons.ts";
 import { checkBackoff, checkDuration } from "#api/validation/duration.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { parseDuration } from "#util/duration.ts";

@@ -1,5 +1,5 @@
 import { JobSpec } from "#api/kinds/job.ts";
-import { boundOf } from "#api/schema.ts";
+import { boundOf } from "#api/schema/kind.ts";
 import { invalid } from "#api/validation/rule.ts";
 import type { Work } from "#util/work.ts";
 import { compileCommon } from "./compile-common.ts";

@@ -1,4 +1,4 @@
-import { isReservedVariable, variableName } from "#api/environment.ts";
+import { isReservedVariable, variableName } from "#api/runs/environment.ts";
 import { forbidden, invalid, tooLong } from "#api/validation/rule.ts";
 import { compileTemplate, type Template } from "./expressions/compile.ts";
 import type { ExternalValue } from "./expressions/external-value.ts";

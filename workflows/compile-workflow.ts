@@ -1,5 +1,5 @@
 import { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { boundOf } from "#api/schema.ts";
+import { boundOf } from "#api/schema/kind.ts";
 import { checkDuration } from "#api/validation/duration.ts";
 import { invalid, tooLong } from "#api/validation/rule.ts";
 import { finish, type Work } from "#util/work.ts";

@@ -1,6 +1,6 @@
 import { type EnvVar, RunSpec } from "#api/kinds/run.ts";
 import { workflowSecrets } from "#api/labels.ts";
-import { boundOf } from "#api/schema.ts";
+import { boundOf } from "#api/schema/kind.ts";
 import type { Expression } from "./expressions/compile.ts";
 import { type ContextValues, evaluateExpression, evaluateTemplate } from "./expressions/evaluate.ts";
 import { ExternalValue } from "./expressions/external-value.ts";

@@ -1,7 +1,7 @@
-import { type FieldError, fieldPath, formatFieldError, type PathSegment } from "#api/field-error.ts";
+import { type FieldError, fieldPath, formatFieldError, type PathSegment } from "#api/kubernetes/field-error.ts";
 import { forbidden } from "#api/validation/rule.ts";
 
-export type { FieldError } from "#api/field-error.ts";
+export type { FieldError } from "#api/kubernetes/field-error.ts";
 
 /** Builds a nested field path. For example, `under("spec.jobs", "build", "steps", 0)` is `spec.jobs.build.steps[0]`. */
 export function under(path: string, ...segments: readonly PathSegment[]): string {

@@ -1,4 +1,4 @@
-import { type Cause, causes } from "#api/causes.ts";
+import { type Cause, causes } from "#api/status/causes.ts";
 import type { GateOutput } from "./plan.ts";
 
 export type GateOutputs =

@@ -1,6 +1,6 @@
-import { checkSchema } from "#api/check-schema.ts";
 import { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ActionSpec } from "#api/kinds/workflow.ts";
+import { checkSchema } from "#api/schema/check.ts";
 import { invalid, required } from "#api/validation/rule.ts";
 import { isObject, jsonBytes } from "#util/json.ts";
 import { type FieldError, listOf, under } from "./field-error.ts";

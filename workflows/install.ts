@@ -2,7 +2,7 @@
 
 import type { RunInstall } from "#api/kinds/run.ts";
 import type { WorkflowInstall } from "#api/kinds/workflow-install.ts";
-import { type Reference, referencesIn } from "#api/references.ts";
+import { type Reference, referencesIn } from "#api/runs/references.ts";
 import { checkDuration } from "#api/validation/duration.ts";
 import { forbidden, invalid } from "#api/validation/rule.ts";
 import { builtinInfo } from "./built-in-actions.ts";

@@ -1,5 +1,5 @@
 import { JobStatus } from "#api/kinds/workflow-run.ts";
-import { boundOf } from "#api/schema.ts";
+import { boundOf } from "#api/schema/kind.ts";
 import type { Template } from "./expressions/compile.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 

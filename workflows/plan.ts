@@ -1,4 +1,3 @@
-import type { FieldError } from "#api/field-error.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { GitSource } from "#api/kinds/git-source.ts";
@@ -7,7 +6,8 @@ import type { Approvers, JobBatch, JobSpec } from "#api/kinds/job.ts";
 import type { RunInstall } from "#api/kinds/run.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import type { RetryRules } from "#api/runs.ts";
+import type { FieldError } from "#api/kubernetes/field-error.ts";
+import type { RetryRules } from "#api/runs/spec.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
 import type { ContextValues, Evaluated } from "./expressions/evaluate.ts";
 import type { ExternalValue } from "./expressions/external-value.ts";

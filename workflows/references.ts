@@ -1,5 +1,5 @@
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
-import { checkRelativePath, type PathViolation, pathsOverlap, withoutDotPrefix } from "#api/paths.ts";
+import { checkRelativePath, type PathViolation, pathsOverlap, withoutDotPrefix } from "#api/validation/paths.ts";
 import { duplicate, forbidden, invalid } from "#api/validation/rule.ts";
 import { compileTemplate, type Template } from "./expressions/compile.ts";
 import type { Scope } from "./expressions/scopes.ts";

@@ -2,7 +2,7 @@
 
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Limits } from "#api/kinds/limits.ts";
-import type { Quantities } from "#api/quantity.ts";
+import type { Quantities } from "#api/kubernetes/quantity.ts";
 import { checkJobAmount, checkLimits, checkResourceName } from "#api/validation/amounts.ts";
 import { compileTemplate, type Template } from "./expressions/compile.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";

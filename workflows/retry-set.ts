@@ -1,8 +1,8 @@
 /** Selects the jobs of a finished run that run again. */
 
-import { sourceJobId } from "#api/git-source.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { sourceJobId } from "#api/sources/git.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { failsRun } from "#machines/work/derive.ts";
 import { jsonEqual } from "#util/json.ts";
 import { matrixUsesInputs, usesCommit, usesInputs, usesStrategy } from "./input-use.ts";

@@ -1,7 +1,8 @@
 /** The inputs of a WorkflowRun, from its spec or from a later Retry. */
-import type { FieldError } from "#api/field-error.ts";
+
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { FieldError } from "#api/kubernetes/field-error.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { jsonEqual } from "#util/json.ts";
 import { under } from "./field-error.ts";

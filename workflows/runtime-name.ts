@@ -1,4 +1,4 @@
-import { patterns } from "#api/schema.ts";
+import { patterns } from "#api/schema/kind.ts";
 import { isObject } from "#util/json.ts";
 import type { Template } from "./expressions/compile.ts";
 import { type ContextValues, type Evaluated, evaluateTemplate } from "./expressions/evaluate.ts";

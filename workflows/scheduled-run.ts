@@ -1,12 +1,12 @@
 /** The runs of an `on.schedule` entry, which the controller and backfills create. Times are in milliseconds since the epoch. */
-import { inputArtifacts } from "#api/input-artifacts.ts";
+import { inputArtifacts } from "#api/artifacts/input-artifacts.ts";
 import type { ObservedSchedule, Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { labelValue, scheduledRunName } from "#api/names.ts";
-import { replacedAt } from "#api/replaced-run.ts";
 import { invalid } from "#api/validation/rule.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { replacedAt } from "#api/workflows/replaced-run.ts";
 import { parseTime } from "#util/time.ts";
 import { compileTemplate } from "./expressions/compile.ts";
 import { scheduleValues } from "./expressions/contexts.ts";

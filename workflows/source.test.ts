@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { agentVersions, requiredAgentVersion } from "#api/agent-version.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { agentVersions, requiredAgentVersion } from "#api/runtimes/agent-version.ts";
 import { runPaths } from "#api/validation/run.ts";
 import { compileWorkflow, workflowErrors } from "./compile-workflow.ts";
 import { formatErrors } from "./field-error.ts";

@@ -1,6 +1,6 @@
 /** Compiles a Workflow's `source`, and decides which files each job starts with. */
 
-import { initialPath } from "#api/initial-input.ts";
+import { initialPath } from "#api/artifacts/initial-input.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunArtifactInput } from "#api/kinds/run.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";

@@ -1,4 +1,4 @@
-import { patterns } from "#api/schema.ts";
+import { patterns } from "#api/schema/kind.ts";
 import { invalid } from "#api/validation/rule.ts";
 import type { FieldError } from "./field-error.ts";
 

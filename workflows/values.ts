@@ -1,5 +1,5 @@
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { whyBad } from "#machines/workflow-run/status.ts";
 import { scheduleValues } from "./expressions/contexts.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";

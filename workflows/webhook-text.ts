@@ -2,10 +2,11 @@
  * A path with `..` and a Node.js option such as `--require` are ordinary values when an author or a user writes them. They are rejected
  * only if the sender of a webhook chose them. The gateway knows which text is the sender's, so it lists the affected inputs in the run.
  */
-import { deniedNodeOptionsVariable } from "#api/environment.ts";
+
 import type { EnvVar } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
+import { deniedNodeOptionsVariable } from "#api/runs/environment.ts";
 import { stringsInJson } from "#util/json.ts";
 import { codeOptionsIn, maxDeniedOptions, plainOptions } from "#util/node-options.ts";
 import type { InputValue } from "./inputs.ts";

@@ -1,6 +1,6 @@
 import { Type } from "@sinclair/typebox";
 import { expect, test } from "vitest";
-import { type CelRule, immutable } from "../schema.ts";
+import { type CelRule, immutable } from "../schema/kind.ts";
 import { customResourceDefinition } from "./crd.ts";
 import { type Kind, kinds } from "./kinds.ts";
 import { type Structural, structural } from "./structural.ts";

@@ -1,6 +1,6 @@
 import type { Column } from "../kind-records.ts";
 import { apiVersion, group, labels, version } from "../labels.ts";
-import type { CelRule } from "../schema.ts";
+import type { CelRule } from "../schema/kind.ts";
 import { withGoFields } from "../unsupported/go-fields.ts";
 import type { KindEntry } from "./kinds.ts";
 import { type Structural, structural } from "./structural.ts";

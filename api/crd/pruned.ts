@@ -1,6 +1,6 @@
 import type { TSchema } from "@sinclair/typebox";
 import { isObject } from "#util/json.ts";
-import type { PathSegment } from "../field-error.ts";
+import type { PathSegment } from "../kubernetes/field-error.ts";
 
 /**
  * Returns a value as an API server would store it: with the schema's defaults, and without empty keys or unknown fields.

@@ -1,5 +1,5 @@
 import type { TSchema } from "@sinclair/typebox";
-import type { CelRule } from "../schema.ts";
+import type { CelRule } from "../schema/kind.ts";
 
 /** A node of a structural schema: the subset of OpenAPI v3 that a CustomResourceDefinition may hold (apiextensions.k8s.io/v1). */
 export interface Structural {

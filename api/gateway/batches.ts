@@ -1,8 +1,8 @@
 /** The query and the response of the Results API, and the views of a Batch that the SDKs return. */
 import { Type } from "@sinclair/typebox";
-import { Closed, Count, Flag, type Infer, Model, Text } from "../contract.ts";
 import { batchPhases } from "../kinds/batch.ts";
-import { Described, Enum, MapOf, Time } from "../schema.ts";
+import { Closed, Count, Flag, type Infer, Model, Text } from "../schema/contract.ts";
+import { Described, Enum, MapOf, Time } from "../schema/kind.ts";
 
 export const ResultsQuery = Closed({
   order: Type.Optional(Enum(["index", "finished"], { description: "The order of the results. Defaults to `index`." })),

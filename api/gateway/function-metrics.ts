@@ -1,5 +1,5 @@
 import { Type } from "@sinclair/typebox";
-import { Count, type Infer } from "../contract.ts";
+import { Count, type Infer } from "../schema/contract.ts";
 
 export const FunctionMetrics = Type.Object(
   {

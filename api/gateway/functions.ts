@@ -1,9 +1,9 @@
 /** The requests of the gateway's routes that manage Functions, and the view of a Function that the SDKs return. */
 import { Type } from "@sinclair/typebox";
-import { Closed, Count, Flag, type Infer, Model, PassedOn, Text } from "../contract.ts";
 import { functionPhases } from "../kinds/function.ts";
 import { RunSpec } from "../kinds/run.ts";
-import { Enum, Time } from "../schema.ts";
+import { Closed, Count, Flag, type Infer, Model, PassedOn, Text } from "../schema/contract.ts";
+import { Enum, Time } from "../schema/kind.ts";
 
 export const ScaleRequest = Closed({
   replicas: Type.Optional(Count("A fixed number of replicas, which turns autoscaling off.")),

@@ -1,8 +1,8 @@
 /** The responses of the log API, and the report that the console extracts from a log. */
 import { Type } from "@sinclair/typebox";
-import { Count, type Infer, Resource, Text } from "../contract.ts";
 import type { ApiStatus } from "../meta.ts";
-import { Enum, Time } from "../schema.ts";
+import { Count, type Infer, Resource, Text } from "../schema/contract.ts";
+import { Enum, Time } from "../schema/kind.ts";
 
 const Position = (description: string) => Type.Integer({ description, format: "int64" });
 

@@ -1,6 +1,6 @@
 import { Type } from "@sinclair/typebox";
-import { type Infer, Model, Text } from "../contract.ts";
-import { defaultPortUrlSeconds, maxPortUrlSeconds } from "../session-ports.ts";
+import { type Infer, Model, Text } from "../schema/contract.ts";
+import { defaultPortUrlSeconds, maxPortUrlSeconds } from "../sessions/port-protocol.ts";
 
 export const PortUrlQuery = Type.Object({
   expiresInSeconds: Type.Optional(

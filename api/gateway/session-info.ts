@@ -1,7 +1,7 @@
 import { Type } from "@sinclair/typebox";
-import { Flag, type Infer, Model, Text } from "../contract.ts";
-import { runPhases } from "../run-phases.ts";
-import { Enum, MapOf } from "../schema.ts";
+import { runPhases } from "../runs/phases.ts";
+import { Flag, type Infer, Model, Text } from "../schema/contract.ts";
+import { Enum, MapOf } from "../schema/kind.ts";
 
 /** The SDKs derive this summary from the session's Run. */
 export const SessionInfo = Model("SessionInfo", "The state of a session at one moment.", {

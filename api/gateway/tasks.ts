@@ -1,9 +1,9 @@
 /** The requests and responses of the gateway's routes for tasks and sessions. */
 import { Type } from "@sinclair/typebox";
-import { Closed, Count, Flag, type Infer, Model, PassedOn, Text } from "../contract.ts";
 import { RunSpec } from "../kinds/run.ts";
-import { runPhases } from "../run-phases.ts";
-import { Enum, MapOf, Time } from "../schema.ts";
+import { runPhases } from "../runs/phases.ts";
+import { Closed, Count, Flag, type Infer, Model, PassedOn, Text } from "../schema/contract.ts";
+import { Enum, MapOf, Time } from "../schema/kind.ts";
 
 export const Artifact = Model("Artifact", "A file or directory that a task has stored.", {
   name: Text("The name under which you download the artifact."),

@@ -1,8 +1,8 @@
 /** The views of a WorkflowRun that the SDKs return to programs that know nothing about Kubernetes. */
 import { Type } from "@sinclair/typebox";
-import { Count, Flag, type Infer, Model, Text } from "../contract.ts";
-import { Enum, MapOf, Time } from "../schema.ts";
-import { jobPhases, stepPhases, workflowRunPhases } from "../workflow-phases.ts";
+import { Count, Flag, type Infer, Model, Text } from "../schema/contract.ts";
+import { Enum, MapOf, Time } from "../schema/kind.ts";
+import { jobPhases, stepPhases, workflowRunPhases } from "../workflows/phases.ts";
 
 const Values = (description: string) => MapOf(Type.String(), { description });
 

@@ -3,7 +3,6 @@
  * different histories could have produced. Stored objects rely on these rules, so a rule can be added but must not be removed.
  */
 
-import { findCondition } from "../conditions.ts";
 import type { Batch } from "../kinds/batch.ts";
 import type { FunctionResource } from "../kinds/function.ts";
 import type { Transition } from "../kinds/history.ts";
@@ -11,7 +10,8 @@ import type { PersistentWorkspace } from "../kinds/persistent-workspace.ts";
 import type { Run, RunStatus } from "../kinds/run.ts";
 import type { WorkflowAction } from "../kinds/workflow-action.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "../kinds/workflow-run.ts";
-import { isTerminal, modeOf } from "../runs.ts";
+import { isTerminal, modeOf } from "../runs/spec.ts";
+import { findCondition } from "../status/conditions.ts";
 import { maxReasonLength } from "./limit.ts";
 
 /** The kinds that have a history. */

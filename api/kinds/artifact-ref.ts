@@ -1,5 +1,5 @@
 import { type Static, Type } from "@sinclair/typebox";
-import { Enum, ObjectName, RelativePath, Time } from "../schema.ts";
+import { Enum, ObjectName, RelativePath, Time } from "../schema/kind.ts";
 
 /** The location of an artifact. Having a reference does not grant access to the artifact. */
 export const ArtifactRef = Type.Object(

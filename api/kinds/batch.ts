@@ -1,5 +1,5 @@
 import { type Static, Type } from "@sinclair/typebox";
-import { maxItems, maxParallelism } from "../batch-limits.ts";
+import { maxItems, maxParallelism } from "../batches/limits.ts";
 import type { Resource } from "../meta.ts";
 import {
   AtomicList,
@@ -10,7 +10,7 @@ import {
   ObservedGeneration,
   reasonAndMessage,
   Time,
-} from "../schema.ts";
+} from "../schema/kind.ts";
 import {
   Amount,
   CombinedArtifacts,

@@ -1,8 +1,8 @@
 /** The schemas that a Batch shares with its chunks. A chunk is a Run that executes some items of a Batch, one after another. */
 import { type Static, Type } from "@sinclair/typebox";
-import { maxInlineItemsBytes, maxInputPieces } from "../batch-limits.ts";
-import { AtomicList, Described, Duration, Enum } from "../schema.ts";
-import { UploadRef } from "../upload-api.ts";
+import { UploadRef } from "../artifacts/upload-api.ts";
+import { maxInlineItemsBytes, maxInputPieces } from "../batches/limits.ts";
+import { AtomicList, Described, Duration, Enum } from "../schema/kind.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
 
 /** A set in the format of packed-indexes.ts. The default limit fits any set of one chunk. */

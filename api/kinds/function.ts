@@ -11,7 +11,7 @@ import {
   ObservedGeneration,
   reasonAndMessage,
   Time,
-} from "../schema.ts";
+} from "../schema/kind.ts";
 import { HistoryFields } from "./history.ts";
 import { programRules, RunSpec } from "./run.ts";
 

@@ -1,8 +1,8 @@
 /** The schemas for a Workflow's source in a Git repository. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { maxGitSources } from "../git-source.ts";
-import { AtomicList, Described, ObjectName, WorkingPath } from "../schema.ts";
+import { AtomicList, Described, ObjectName, WorkingPath } from "../schema/kind.ts";
+import { maxGitSources } from "../sources/git.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
 import { Source } from "./run-program.ts";
 

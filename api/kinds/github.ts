@@ -1,6 +1,6 @@
 /** The fields with which a Workflow stores a workflow of GitHub Actions. krt writes them. */
 import { type Static, Type } from "@sinclair/typebox";
-import { AtomicList, Enum, LabelName, MapOf, Opaque } from "../schema.ts";
+import { AtomicList, Enum, LabelName, MapOf, Opaque } from "../schema/kind.ts";
 
 const text = (description?: string, maxLength = 1024) =>
   Type.String({ ...(description !== undefined && { description }), maxLength });

@@ -1,6 +1,6 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { maxHistory, maxReasonLength } from "../history/limit.ts";
-import { AtomicList, Time } from "../schema.ts";
+import { AtomicList, Time } from "../schema/kind.ts";
 
 // The names are not enums, so that an older CRD accepts the phases and events of a newer component.
 const Name = (description: string) => Type.String({ description, maxLength: 32 });

@@ -1,9 +1,9 @@
 import { type Static, type TProperties, Type } from "@sinclair/typebox";
-import { maxRetentionDays } from "../artifact-retention.ts";
-import { maxInlineItemsBytes, maxItems, maxParallelism } from "../batch-limits.ts";
-import { maxIdentityLength } from "../identity.ts";
-import { retryReasons } from "../reasons.ts";
-import { AnyValue, AtomicList, Duration, Enum, MapOf, Opaque, WorkingPath } from "../schema.ts";
+import { maxRetentionDays } from "../artifacts/retention.ts";
+import { maxInlineItemsBytes, maxItems, maxParallelism } from "../batches/limits.ts";
+import { maxIdentityLength } from "../kubernetes/identity.ts";
+import { AnyValue, AtomicList, Duration, Enum, MapOf, Opaque, WorkingPath } from "../schema/kind.ts";
+import { retryReasons } from "../status/reasons.ts";
 import { itemSettings } from "./chunk.ts";
 import { Limits } from "./limits.ts";
 import { IdentityRequest } from "./program-identity.ts";

@@ -1,5 +1,5 @@
 import { type Static, Type } from "@sinclair/typebox";
-import { Quantity } from "../schema.ts";
+import { Quantity } from "../schema/kind.ts";
 
 export const Limits = (description: string) =>
   Type.Object(

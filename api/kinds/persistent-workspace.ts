@@ -12,8 +12,8 @@ import {
   Quantity,
   reasonAndMessage,
   Time,
-} from "../schema.ts";
-import { archivePattern } from "../workspace-archive.ts";
+} from "../schema/kind.ts";
+import { archivePattern } from "../workspaces/archive.ts";
 import { HistoryFields } from "./history.ts";
 import { KeyRef } from "./run.ts";
 

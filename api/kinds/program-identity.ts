@@ -1,5 +1,5 @@
 import { type Static, Type } from "@sinclair/typebox";
-import { AtomicList, ObjectName } from "../schema.ts";
+import { AtomicList, ObjectName } from "../schema/kind.ts";
 
 /** The pattern excludes `$`, so an audience cannot be an expression. */
 const Audience = (description: string) =>

@@ -1,6 +1,6 @@
 /** The fields that a Run's `retryPolicy` shares with the `retry` of jobs and steps. */
 import { Type } from "@sinclair/typebox";
-import { AtomicList, Duration } from "../schema.ts";
+import { AtomicList, Duration } from "../schema/kind.ts";
 
 export const backoffFields = () => ({
   backoff: Type.Optional(

@@ -1,10 +1,10 @@
 /** The schemas for a Run's source and execution mode. */
 
 import { Type } from "@sinclair/typebox";
-import { maxRetentionDays } from "../artifact-retention.ts";
-import { AtomicList, DataKey, Duration, ObjectName, Quantity, WorkingPath } from "../schema.ts";
-import { maxInlineArchiveBytes } from "../source.ts";
-import { UploadRef } from "../upload-api.ts";
+import { maxRetentionDays } from "../artifacts/retention.ts";
+import { UploadRef } from "../artifacts/upload-api.ts";
+import { AtomicList, DataKey, Duration, ObjectName, Quantity, WorkingPath } from "../schema/kind.ts";
+import { maxInlineArchiveBytes } from "../sources/folder.ts";
 import { ChunkSpec } from "./chunk.ts";
 
 export const Source = Type.Object(

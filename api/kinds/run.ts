@@ -1,8 +1,7 @@
 import { type Static, Type } from "@sinclair/typebox";
-import { variableName } from "#api/environment.ts";
+import { variableName } from "#api/runs/environment.ts";
 import type { Resource } from "../meta.ts";
-import { retryableRunFailures } from "../reasons.ts";
-import { runPhases } from "../run-phases.ts";
+import { runPhases } from "../runs/phases.ts";
 import {
   AtomicList,
   type CelRule,
@@ -21,7 +20,8 @@ import {
   Quantity,
   reasonAndMessage,
   Time,
-} from "../schema.ts";
+} from "../schema/kind.ts";
+import { retryableRunFailures } from "../status/reasons.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
 import { ChunkReport } from "./chunk.ts";
 import { HistoryFields } from "./history.ts";

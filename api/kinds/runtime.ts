@@ -11,7 +11,7 @@ import {
   Opaque,
   patterns,
   Quantity,
-} from "../schema.ts";
+} from "../schema/kind.ts";
 import { Limits } from "./limits.ts";
 import { RuntimeIdentity } from "./program-identity.ts";
 

@@ -1,6 +1,6 @@
 import { type Static, Type } from "@sinclair/typebox";
 import type { KubeObject } from "../meta.ts";
-import { immutable, LabelName, ObjectName } from "../schema.ts";
+import { immutable, LabelName, ObjectName } from "../schema/kind.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
 
 export const SessionSnapshotSpec = Type.Object(

@@ -1,5 +1,5 @@
 import { type Static, Type } from "@sinclair/typebox";
-import { maxIdentityLength, maxRequesterGroups } from "../identity.ts";
+import { maxIdentityLength, maxRequesterGroups } from "../kubernetes/identity.ts";
 import type { Resource } from "../meta.ts";
 import {
   AtomicList,
@@ -13,7 +13,7 @@ import {
   Opaque,
   reasonAndMessage,
   Time,
-} from "../schema.ts";
+} from "../schema/kind.ts";
 
 export const workflowActionPhases = ["Pending", "Succeeded", "Failed"] as const;
 

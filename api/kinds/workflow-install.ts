@@ -1,5 +1,5 @@
 import { type Static, Type } from "@sinclair/typebox";
-import { AnyValue, boundOf, MapOf } from "../schema.ts";
+import { AnyValue, boundOf, MapOf } from "../schema/kind.ts";
 import { RunInstall } from "./run.ts";
 
 export const WorkflowInstall = Type.Object(

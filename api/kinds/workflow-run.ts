@@ -1,6 +1,6 @@
 import { CloneType, type Static, Type } from "@sinclair/typebox";
-import { maxExpiryRecords } from "../artifact-retention.ts";
-import { maxIdentityLength } from "../identity.ts";
+import { maxExpiryRecords } from "../artifacts/retention.ts";
+import { maxIdentityLength } from "../kubernetes/identity.ts";
 import type { Resource } from "../meta.ts";
 import {
   AtomicList,
@@ -15,8 +15,8 @@ import {
   ObservedGeneration,
   Opaque,
   Time,
-} from "../schema.ts";
-import { jobPhases, stepPhases, workflowRunPhases } from "../workflow-phases.ts";
+} from "../schema/kind.ts";
+import { jobPhases, stepPhases, workflowRunPhases } from "../workflows/phases.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
 import { gitStatusFields } from "./git-source.ts";
 import { GithubCaller, WorkflowRunGithub } from "./github.ts";
@@ -25,7 +25,7 @@ import { Jobs } from "./job.ts";
 import { SaveReason, WorkspaceArchive } from "./persistent-workspace.ts";
 import { RunSources } from "./workflow-source.ts";
 
-export type { JobPhase, StepPhase, WorkflowRunPhase } from "../workflow-phases.ts";
+export type { JobPhase, StepPhase, WorkflowRunPhase } from "../workflows/phases.ts";
 export { jobPhases, stepPhases };
 
 /**

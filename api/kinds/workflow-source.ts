@@ -1,7 +1,7 @@
 /** The schemas for the files that the jobs of a Workflow start with. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { AtomicList, Described, Enum, ObjectName } from "../schema.ts";
+import { AtomicList, Described, Enum, ObjectName } from "../schema/kind.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
 import { GitSource } from "./git-source.ts";
 import { WorkflowInstall } from "./workflow-install.ts";

@@ -1,6 +1,6 @@
 import { type Static, Type } from "@sinclair/typebox";
 import type { Resource } from "../meta.ts";
-import { AnyValue, AtomicList, Conditions, Duration, Enum, ObservedGeneration, Time } from "../schema.ts";
+import { AnyValue, AtomicList, Conditions, Duration, Enum, ObservedGeneration, Time } from "../schema/kind.ts";
 import { WorkflowGithub } from "./github.ts";
 import {
   Concurrency,

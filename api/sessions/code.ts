@@ -1,7 +1,7 @@
 /** The part of the session protocol that runs code in interpreters. See docs/concepts/code-interpreter.md. */
 import { Type } from "@sinclair/typebox";
-import { Closed, Count, Flag, type Infer, Model, Text } from "../contract.ts";
-import { Enum, MapOf } from "../schema.ts";
+import { Closed, Count, Flag, type Infer, Model, Text } from "../schema/contract.ts";
+import { Enum, MapOf } from "../schema/kind.ts";
 import { type SessionFeature, SessionPath, TimeoutMs } from "./feature.ts";
 
 const Language = (description: string) => Enum(["python", "javascript"], { description });

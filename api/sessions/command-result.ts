@@ -1,5 +1,5 @@
 import { Type } from "@sinclair/typebox";
-import { Model, Text } from "../contract.ts";
+import { Model, Text } from "../schema/contract.ts";
 
 /** A client assembles this result from the output and the `completed` event of a command. */
 export const CommandResult = Model(

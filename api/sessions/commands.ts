@@ -1,7 +1,7 @@
 /** The part of the session protocol that runs commands. */
 import { Type } from "@sinclair/typebox";
-import { Closed, exactlyOneOf, Flag, type Infer, Model, Text } from "../contract.ts";
-import { Enum, MapOf } from "../schema.ts";
+import { Closed, exactlyOneOf, Flag, type Infer, Model, Text } from "../schema/contract.ts";
+import { Enum, MapOf } from "../schema/kind.ts";
 import { type SessionFeature, SessionPath, TimeoutMs } from "./feature.ts";
 
 export const TerminalSize = Type.Object({

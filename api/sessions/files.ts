@@ -1,7 +1,7 @@
 /** The part of the session protocol that reads and changes files. */
 import { Type } from "@sinclair/typebox";
-import { Closed, Count, Flag, type Infer, Model, Text } from "../contract.ts";
-import { Enum, Time } from "../schema.ts";
+import { Closed, Count, Flag, type Infer, Model, Text } from "../schema/contract.ts";
+import { Enum, Time } from "../schema/kind.ts";
 import { OperationId, type SessionFeature, SessionPath } from "./feature.ts";
 
 export const SessionFile = Model("SessionFile", "A file, directory or link in a session.", {

@@ -1,7 +1,7 @@
 /** The messages of the session protocol, assembled from its features. */
 import { type TObject, type TProperties, type TSchema, Type } from "@sinclair/typebox";
-import { Closed, Count, exactlyOneOf, Flag, type Infer, Text } from "../contract.ts";
-import { Enum } from "../schema.ts";
+import { Closed, Count, exactlyOneOf, Flag, type Infer, Text } from "../schema/contract.ts";
+import { Enum } from "../schema/kind.ts";
 import { OperationInfo } from "./commands.ts";
 import { OperationId, type SessionFeature } from "./feature.ts";
 import { sessionFeatures } from "./features.ts";

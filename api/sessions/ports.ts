@@ -1,7 +1,7 @@
-/** The first message in each direction on a connection to a port. api/session-ports.ts describes the protocol. */
+/** The first message in each direction on a connection to a port. api/sessions/port-protocol.ts describes the protocol. */
 import { Type } from "@sinclair/typebox";
-import { Closed, Count, Flag, type Infer, Text } from "../contract.ts";
-import { maxPort } from "../session-ports.ts";
+import { Closed, Count, Flag, type Infer, Text } from "../schema/contract.ts";
+import { maxPort } from "./port-protocol.ts";
 
 export const PortRequest = Closed({
   port: Type.Integer({ description: "A TCP port on the loopback interface of the Pod.", minimum: 1, maximum: maxPort }),

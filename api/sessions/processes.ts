@@ -1,7 +1,7 @@
 /** The part of the session protocol that lists running commands and sends signals and input to them. */
 import { Type } from "@sinclair/typebox";
-import { Closed, Count, Flag, type Infer, Model, Text } from "../contract.ts";
-import { Enum, Time } from "../schema.ts";
+import { Closed, Count, Flag, type Infer, Model, Text } from "../schema/contract.ts";
+import { Enum, Time } from "../schema/kind.ts";
 import { TerminalSize } from "./commands.ts";
 import { OperationId, type SessionFeature } from "./feature.ts";
 

@@ -1,8 +1,8 @@
 /** The part of the session protocol that saves a session's files. */
 import { Type } from "@sinclair/typebox";
-import { Closed, Count, type Infer, Model, Text } from "../contract.ts";
 import { ArtifactRef } from "../kinds/artifact-ref.ts";
-import { MapOf, Time } from "../schema.ts";
+import { Closed, Count, type Infer, Model, Text } from "../schema/contract.ts";
+import { MapOf, Time } from "../schema/kind.ts";
 import type { SessionFeature } from "./feature.ts";
 
 export const Snapshot = Model("Snapshot", "A copy of a session's files, from which new sessions can start.", {

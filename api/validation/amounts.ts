@@ -1,8 +1,8 @@
-import { type FieldError, fieldPath } from "../field-error.ts";
 import type { Limits } from "../kinds/limits.ts";
+import { type FieldError, fieldPath } from "../kubernetes/field-error.ts";
+import { amountOf, type Quantities, wholeNumber } from "../kubernetes/quantity.ts";
 import { qualifiedName } from "../names.ts";
-import { amountOf, type Quantities, wholeNumber } from "../quantity.ts";
-import { isContainerResource } from "../workspace-pod.ts";
+import { isContainerResource } from "../workspaces/pod.ts";
 import { invalid } from "./rule.ts";
 
 /** Checks the names and amounts in a map of resources. */

@@ -1,9 +1,9 @@
-import { maxInlineItemsBytes, maxItemBytes } from "../batch-limits.ts";
-import { completionsOf, controllingBatch, linesOf } from "../batches.ts";
-import type { FieldError } from "../field-error.ts";
-import { isJson } from "../item-text.ts";
+import { completionsOf, controllingBatch, linesOf } from "../batches/children.ts";
+import { isJson } from "../batches/item-text.ts";
+import { maxInlineItemsBytes, maxItemBytes } from "../batches/limits.ts";
 import type { Batch } from "../kinds/batch.ts";
 import type { Run } from "../kinds/run.ts";
+import type { FieldError } from "../kubernetes/field-error.ts";
 import { checkDuration } from "./duration.ts";
 import { forbidden, invalid, type Rule, tooLong } from "./rule.ts";
 

@@ -1,6 +1,6 @@
 import { formatDuration, maxDurationMs, parseDuration } from "#util/duration.ts";
-import type { FieldError } from "../field-error.ts";
-import { defaultMaxBackoffMs } from "../runs.ts";
+import type { FieldError } from "../kubernetes/field-error.ts";
+import { defaultMaxBackoffMs } from "../runs/spec.ts";
 import { invalid } from "./rule.ts";
 
 /** The inclusive bounds of a duration, in milliseconds. */

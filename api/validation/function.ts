@@ -1,6 +1,6 @@
-import type { FieldError } from "../field-error.ts";
 import type { FunctionResource } from "../kinds/function.ts";
 import type { Run } from "../kinds/run.ts";
+import type { FieldError } from "../kubernetes/field-error.ts";
 import { annotations, labels } from "../labels.ts";
 import { labelForm, qualifiedName } from "../names.ts";
 import { checkDuration } from "./duration.ts";

@@ -1,6 +1,6 @@
 import { jsonEqual } from "#util/json.ts";
 import type { Kind } from "../crd/kinds.ts";
-import { type FieldError, fieldPath } from "../field-error.ts";
+import { type FieldError, fieldPath } from "../kubernetes/field-error.ts";
 import { objectOf } from "./pod-template.ts";
 import { forbidden } from "./rule.ts";
 

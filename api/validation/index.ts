@@ -5,15 +5,15 @@
 
 import { jsonEqual } from "#util/json.ts";
 import { type Kind, kinds } from "../crd/kinds.ts";
-import type { FieldError } from "../field-error.ts";
 import type { Batch } from "../kinds/batch.ts";
 import type { FunctionResource } from "../kinds/function.ts";
 import type { PersistentWorkspace } from "../kinds/persistent-workspace.ts";
 import type { Run } from "../kinds/run.ts";
 import type { Runtime } from "../kinds/runtime.ts";
 import type { WorkflowRun } from "../kinds/workflow-run.ts";
+import type { FieldError } from "../kubernetes/field-error.ts";
 import type { KubeObject } from "../meta.ts";
-import { newlyUnsupported, unsupported } from "../unsupported.ts";
+import { newlyUnsupported, unsupported } from "../unsupported/index.ts";
 import { checkAmounts, checkJobAmount } from "./amounts.ts";
 import { batchAsRun, batchRules, inBatch, runChunk } from "./batch.ts";
 import { functionRules, inTemplate, templateAsRun } from "./function.ts";

@@ -1,5 +1,5 @@
 import type { KindEntry } from "../crd/kinds.ts";
-import type { FieldError } from "../field-error.ts";
+import type { FieldError } from "../kubernetes/field-error.ts";
 import type { KubeObject } from "../meta.ts";
 import { invalid, tooLong } from "./rule.ts";
 

@@ -1,4 +1,4 @@
-import type { FieldError } from "../field-error.ts";
+import type { FieldError } from "../kubernetes/field-error.ts";
 
 /** A rule takes one object that matches its schema, and returns the object's errors. It needs no other object. */
 export type Rule<T> = (object: T) => readonly FieldError[];

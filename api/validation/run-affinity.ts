@@ -1,5 +1,5 @@
-import type { FieldError } from "../field-error.ts";
 import type { LabelSelector, Run, RunAffinityTerm } from "../kinds/run.ts";
+import type { FieldError } from "../kubernetes/field-error.ts";
 import { runtimePodTopology } from "../labels.ts";
 import { labelForm, qualifiedName } from "../names.ts";
 import { invalid, type Rule, required } from "./rule.ts";

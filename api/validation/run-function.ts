@@ -1,5 +1,5 @@
 import type { Run } from "../kinds/run.ts";
-import { wholeNumber } from "../quantity.ts";
+import { wholeNumber } from "../kubernetes/quantity.ts";
 import { checkDuration } from "./duration.ts";
 import { invalid, type Rule } from "./rule.ts";
 

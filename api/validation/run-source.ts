@@ -1,5 +1,5 @@
-import type { FieldError } from "../field-error.ts";
 import type { Run } from "../kinds/run.ts";
+import type { FieldError } from "../kubernetes/field-error.ts";
 import { forbidden, invalid, type Rule, required } from "./rule.ts";
 
 /** `https://host/path`, `ssh://[user@]host[:port]/path`, or `user@host:path`. */

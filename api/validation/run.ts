@@ -1,10 +1,10 @@
-import { isReservedVariable } from "../environment.ts";
-import type { FieldError } from "../field-error.ts";
-import { initialInputOf, initialPath } from "../initial-input.ts";
+import { initialInputOf, initialPath } from "../artifacts/initial-input.ts";
 import type { Run, RunArtifactInput } from "../kinds/run.ts";
-import { checkRelativePath, overlappingPaths, withoutDotPrefix } from "../paths.ts";
+import type { FieldError } from "../kubernetes/field-error.ts";
+import { isReservedVariable } from "../runs/environment.ts";
 import { checkAmounts, checkLimits } from "./amounts.ts";
 import { checkBackoff, checkDuration } from "./duration.ts";
+import { checkRelativePath, overlappingPaths, withoutDotPrefix } from "./paths.ts";
 import type { Rule } from "./rule.ts";
 import { duplicate, forbidden, invalid, required } from "./rule.ts";
 

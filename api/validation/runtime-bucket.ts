@@ -1,5 +1,5 @@
-import type { FieldError } from "../field-error.ts";
 import type { Runtime } from "../kinds/runtime.ts";
+import type { FieldError } from "../kubernetes/field-error.ts";
 import { objectOf } from "./pod-template.ts";
 import { forbidden, invalid, type Rule } from "./rule.ts";
 

@@ -1,7 +1,7 @@
-import { reservedPrefix } from "../environment.ts";
-import type { FieldError } from "../field-error.ts";
 import type { Runtime } from "../kinds/runtime.ts";
-import { podContainers, podPorts } from "../pod-layout.ts";
+import type { FieldError } from "../kubernetes/field-error.ts";
+import { reservedPrefix } from "../runs/environment.ts";
+import { podContainers, podPorts } from "../runtimes/pod-layout.ts";
 import { containersOf, listOf, objectOf, type PodTemplate } from "./pod-template.ts";
 import { forbidden, invalid, type Rule, required } from "./rule.ts";
 

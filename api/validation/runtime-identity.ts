@@ -1,5 +1,5 @@
-import type { FieldError } from "../field-error.ts";
 import type { Runtime } from "../kinds/runtime.ts";
+import type { FieldError } from "../kubernetes/field-error.ts";
 import { listOf, objectOf } from "./pod-template.ts";
 import { forbidden, type Rule } from "./rule.ts";
 

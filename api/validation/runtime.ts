@@ -1,8 +1,8 @@
-import { gracePeriodBounds } from "../grace-period.ts";
 import type { Runtime } from "../kinds/runtime.ts";
 import { group } from "../labels.ts";
-import { isReservedVolume, reservedMount } from "../pod-layout.ts";
-import { whyNeverFits } from "../runtimes.ts";
+import { gracePeriodBounds } from "../runs/grace-period.ts";
+import { isReservedVolume, reservedMount } from "../runtimes/pod-layout.ts";
+import { whyNeverFits } from "../runtimes/spec.ts";
 import { checkAmounts, checkContainerAmount, checkJobAmount, checkLimits } from "./amounts.ts";
 import { checkDuration } from "./duration.ts";
 import { containersOf, listOf, objectOf } from "./pod-template.ts";

@@ -1,6 +1,6 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { waitFor } from "#sdk/cluster/wait.ts";
 import { printable } from "#sdk/text.ts";

@@ -1,8 +1,8 @@
 /** Reads and checks everything that a backfill needs before it starts a run. */
 
-import { findCondition } from "#api/conditions.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { workflows } from "#api/resources.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { waitFor, withTimeout } from "#sdk/cluster/wait.ts";
 import { timesBetween } from "#workflows/backfill.ts";
 import { type Entry, recordedEntries } from "#workflows/scheduled-run.ts";

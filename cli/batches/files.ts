@@ -1,5 +1,5 @@
 /** The local files of `krt map` and `krt batch results`. */
-import { linesOf } from "#api/batches.ts";
+import { linesOf } from "#api/batches/children.ts";
 import { BatchFilesError } from "#sdk/batches/batches.ts";
 import { type FoundFiles, findFiles } from "#sdk/batches/input-files.ts";
 import type { OutputFolder } from "#sdk/batches/output-folder.ts";

@@ -1,5 +1,5 @@
 /** Prints the results of a Batch. */
-import { maxItemOutputBytes } from "#api/batch-limits.ts";
+import { maxItemOutputBytes } from "#api/batches/limits.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { ErrorGrouper } from "#sdk/batch-errors.ts";

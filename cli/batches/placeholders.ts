@@ -1,7 +1,7 @@
 /** Translates the placeholders of `krt map` into the arguments of a Batch, which has only `{}`. */
-import { itemPlaceholder } from "#api/batches.ts";
+import { itemPlaceholder } from "#api/batches/children.ts";
 import { batchWork } from "#api/kinds/batch.ts";
-import { boundOf } from "#api/schema.ts";
+import { boundOf } from "#api/schema/kind.ts";
 import { CliError } from "../errors.ts";
 
 export interface PlaceholderFlags {

@@ -1,5 +1,5 @@
-import { isBrokenJsonArray, isJson, isJsonArray, itemLines, unixLines } from "#api/item-text.ts";
-import { maxUploadBytes } from "#api/upload-api.ts";
+import { maxUploadBytes } from "#api/artifacts/upload-api.ts";
+import { isBrokenJsonArray, isJson, isJsonArray, itemLines, unixLines } from "#api/batches/item-text.ts";
 import { countItems, type ItemList } from "#sdk/batches/items.ts";
 import { decodeText } from "#util/text-file.ts";
 import type { Environment, Output } from "../environment.ts";

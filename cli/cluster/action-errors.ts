@@ -1,9 +1,9 @@
 /** Converts the failure of a WorkflowAction into an error with advice. */
-import { isFromArchive } from "#api/archive-api.ts";
-import { causeIn } from "#api/causes.ts";
+import { isFromArchive } from "#api/archive/api.ts";
 import type { WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
-import { adviceFor } from "#api/reason-advice.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { causeIn } from "#api/status/causes.ts";
+import { adviceFor } from "#api/status/reason-advice.ts";
 import type { ActionError } from "#sdk/workflows/action-request.ts";
 import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import { CliError } from "../errors.ts";

@@ -1,4 +1,4 @@
-import { archivedResource, archivedWorkflowRuns, lookupName, retriesSelector } from "#api/archive-api.ts";
+import { archivedResource, archivedWorkflowRuns, lookupName, retriesSelector } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";

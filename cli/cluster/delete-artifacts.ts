@@ -1,5 +1,5 @@
-import { archivedWorkflowRuns, isFromArchive } from "#api/archive-api.ts";
-import { callerOf } from "#api/artifact-expiry.ts";
+import { archivedWorkflowRuns, isFromArchive } from "#api/archive/api.ts";
+import { callerOf } from "#api/artifacts/expiry.ts";
 import { annotations } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { readArtifactOwner } from "#kube/artifact-owner.ts";

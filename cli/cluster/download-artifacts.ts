@@ -1,5 +1,5 @@
 /** `krt artifact download` */
-import { artifactState, describeLoss } from "#api/artifact-expiry.ts";
+import { artifactState, describeLoss } from "#api/artifacts/expiry.ts";
 import { readArtifactLifetime } from "#kube/artifact-owner.ts";
 import type { ArtifactEntry } from "#sdk/artifacts/artifact-refs.ts";
 import { createArtifacts } from "#sdk/artifacts/artifacts.ts";

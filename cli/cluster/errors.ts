@@ -1,6 +1,6 @@
-import { causeIn } from "#api/causes.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { ownResources, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { causeIn } from "#api/status/causes.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import type { ResourceType } from "#kube/resource.ts";

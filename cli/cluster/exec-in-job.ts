@@ -1,10 +1,10 @@
 /** `krt workflow exec` creates an ordinary Run in a job's workspace, so admission checks the user's `use` permission. */
-import { initialInputOf } from "#api/initial-input.ts";
+import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels, workflowSecrets } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { whyNotReusable } from "#machines/workflow-action/partial-jobs.ts";
 import { createRun } from "#sdk/runs/runs.ts";

@@ -1,5 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
-import { adviceFor } from "#api/reason-advice.ts";
+import { adviceFor } from "#api/status/reason-advice.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { fromStart } from "#sdk/logs/logs.ts";
 import { cancelRun, waitForRun } from "#sdk/runs/runs.ts";

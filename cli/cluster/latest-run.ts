@@ -1,8 +1,8 @@
 /** Resolves `WORKFLOW@latest` and `@latest`. The name of an object cannot contain `@`, so these forms are never ambiguous. */
-import { archivedWorkflowRuns, archiveSelector } from "#api/archive-api.ts";
+import { archivedWorkflowRuns, archiveSelector } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { isTrial } from "#api/trials.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { createSummaryClient, listAll } from "#kube/client.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";

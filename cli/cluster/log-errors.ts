@@ -1,4 +1,4 @@
-import { causeIn } from "#api/causes.ts";
+import { causeIn } from "#api/status/causes.ts";
 import { StatusError } from "#kube/transport.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";

@@ -1,5 +1,5 @@
-import { sourceJobId } from "#api/git-source.ts";
 import { runtimes } from "#api/resources.ts";
+import { sourceJobId } from "#api/sources/git.ts";
 import { requireRuntime } from "#sdk/runs/runs.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
 import { maxLevels } from "#workflows/uses.ts";

@@ -1,7 +1,7 @@
 /** The hint for a run that has failed again because a Retry does not use the fix that the user has deployed. */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { isTrial } from "#api/trials.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { printable } from "#sdk/text.ts";
 import { timesBetween } from "#workflows/backfill.ts";

@@ -1,6 +1,6 @@
-import { summarizeExit } from "#api/exit-message.ts";
 import type { Run } from "#api/kinds/run.ts";
-import type { Reason } from "#api/reasons.ts";
+import { summarizeExit } from "#api/logs/exit-message.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import { hasEnded } from "#sdk/runs/runs.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { Explained } from "../explain/state.ts";

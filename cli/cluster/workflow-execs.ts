@@ -1,7 +1,7 @@
-import { execRecordOf, maxExecRecords, mergeExecs, recordedExecs } from "#api/exec-records.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs } from "#api/resources.ts";
+import { execRecordOf, maxExecRecords, mergeExecs, recordedExecs } from "#api/workflows/exec-records.ts";
 import { printable } from "#sdk/text.ts";
 import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
 import { errorMessage } from "#util/error-message.ts";

@@ -1,4 +1,4 @@
-import { isFromArchive, lookupName } from "#api/archive-api.ts";
+import { isFromArchive, lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { printable } from "#sdk/text.ts";

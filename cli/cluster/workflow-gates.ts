@@ -3,7 +3,7 @@
 import type { Approvers } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
-import { defaultGateMessage } from "#api/workflow-phases.ts";
+import { defaultGateMessage } from "#api/workflows/phases.ts";
 import { printable } from "#sdk/text.ts";
 import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import type { Gate } from "#sdk/workflows/gates.ts";

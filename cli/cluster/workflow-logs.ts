@@ -1,6 +1,6 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import type { LogItem, RunLogOptions } from "#sdk/logs/logs.ts";

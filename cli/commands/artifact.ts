@@ -1,4 +1,4 @@
-import { artifactState, describeLifetime } from "#api/artifact-expiry.ts";
+import { artifactState, describeLifetime } from "#api/artifacts/expiry.ts";
 import { readArtifactLifetime } from "#kube/artifact-owner.ts";
 import { size } from "#sdk/text.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";

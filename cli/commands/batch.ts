@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError } from "commander";
-import { isBatchDone } from "#api/batches.ts";
+import { isBatchDone } from "#api/batches/children.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
 import { ErrorGrouper } from "#sdk/batch-errors.ts";

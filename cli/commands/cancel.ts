@@ -1,4 +1,4 @@
-import { isBatchDone } from "#api/batches.ts";
+import { isBatchDone } from "#api/batches/children.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { cancelFunction, functionInsteadOfRun } from "#sdk/functions/run-handle.ts";
 import { cancelRun, hasEnded } from "#sdk/runs/runs.ts";

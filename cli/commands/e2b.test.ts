@@ -3,7 +3,7 @@ import { mkdtempDisposable, readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { decodeE2bKey } from "#api/e2b.ts";
+import { decodeE2bKey } from "#api/gateway/e2b.ts";
 import { createClient } from "#kube/client.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { systemCopies } from "#sdk/sessions/copy-files.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { encodeE2bKey, maxE2bNamespaceLength, noE2bDomain } from "#api/e2b.ts";
+import { encodeE2bKey, maxE2bNamespaceLength, noE2bDomain } from "#api/gateway/e2b.ts";
 import { sha256 } from "#util/hash.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";

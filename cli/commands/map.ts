@@ -1,5 +1,5 @@
 import { Option } from "commander";
-import { maxItems, maxParallelism } from "#api/batch-limits.ts";
+import { maxItems, maxParallelism } from "#api/batches/limits.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import { batches, runtimes } from "#api/resources.ts";
 import { isForbidden } from "#kube/transport.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { runs } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
 import { openedSession } from "#sdk/sessions/client.ts";
 import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";

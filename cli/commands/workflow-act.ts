@@ -2,7 +2,7 @@ import { InvalidArgumentError, Option } from "commander";
 import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { listAll } from "#kube/client.ts";
 import { printable } from "#sdk/text.ts";
 import { ActionError, performAction } from "#sdk/workflows/action-request.ts";

@@ -1,4 +1,4 @@
-import { archivedWorkflowRuns, archiveSelector } from "#api/archive-api.ts";
+import { archivedWorkflowRuns, archiveSelector } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { listArchived } from "#kube/archive-client.ts";

@@ -1,4 +1,4 @@
-import { isFromArchive } from "#api/archive-api.ts";
+import { isFromArchive } from "#api/archive/api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";

@@ -1,6 +1,6 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
-import { savedArchive } from "#api/workspace-save.ts";
+import { savedArchive } from "#api/workspaces/save.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { restoreWorkspace, waitForRestore, waitForSave } from "#sdk/runs/workspaces.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";

@@ -1,6 +1,6 @@
 import type { KubeList, KubeObject } from "#api/meta.ts";
-import { reasons } from "#api/reasons.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { reasons } from "#api/status/reasons.ts";
 import { namespaces, pods } from "#kube/builtin.ts";
 import { pathOf, type ResourceType } from "#kube/resource.ts";
 import { inCluster } from "../cluster/context.ts";

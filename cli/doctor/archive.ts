@@ -1,7 +1,7 @@
-import { archivedWorkflowRuns } from "#api/archive-api.ts";
-import { archiveLease, identityRecordOf } from "#api/archive-identity.ts";
-import { sweepsWithoutArchive } from "#api/archive-references.ts";
-import { hasArchiveFinalizer } from "#api/archive-state.ts";
+import { archivedWorkflowRuns } from "#api/archive/api.ts";
+import { archiveLease, identityRecordOf } from "#api/archive/identity.ts";
+import { sweepsWithoutArchive } from "#api/archive/references.ts";
+import { hasArchiveFinalizer } from "#api/archive/state.ts";
 import { labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";

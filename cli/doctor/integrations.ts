@@ -1,7 +1,8 @@
 /** Checks for conflicts with Istio, autoscalers, GitOps tools and Velero. */
+
+import { isIgnoredAfterRestore, isRestored, unrestorableResources } from "#api/kubernetes/restored.ts";
 import { annotations, apiVersion, labels } from "#api/labels.ts";
-import { podPorts } from "#api/pod-layout.ts";
-import { isIgnoredAfterRestore, isRestored, unrestorableResources } from "#api/restored.ts";
+import { podPorts } from "#api/runtimes/pod-layout.ts";
 import { type Pod, pods, secrets } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import { orNothing } from "#kube/or-nothing.ts";

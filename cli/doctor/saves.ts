@@ -1,7 +1,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
-import { pendingRestore, pendingSave, retriedError } from "#api/workspace-save.ts";
+import { pendingRestore, pendingSave, retriedError } from "#api/workspaces/save.ts";
 import { listAll } from "#kube/client.ts";
 import { broken, type Check, type Finding, warning } from "./finding.ts";
 

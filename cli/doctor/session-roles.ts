@@ -1,7 +1,7 @@
 /** Finds read-only roles whose wildcards let their users run commands in sessions. */
 import { labels } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
-import { sessionsGroup } from "#api/session-api.ts";
+import { sessionsGroup } from "#api/sessions/api.ts";
 import { type Check, fine, list, orFine, warning } from "./finding.ts";
 import { deployments } from "./platform.ts";
 

@@ -1,4 +1,4 @@
-import { replicaSelector } from "#api/functions.ts";
+import { replicaSelector } from "#api/functions/replicas.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";

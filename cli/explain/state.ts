@@ -1,9 +1,9 @@
-import { findCondition } from "#api/conditions.ts";
-import { rollbackTarget } from "#api/functions.ts";
+import { rollbackTarget } from "#api/functions/replicas.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Condition, KubeObject } from "#api/meta.ts";
-import { adviceFor } from "#api/reason-advice.ts";
+import { findCondition } from "#api/status/conditions.ts";
+import { adviceFor } from "#api/status/reason-advice.ts";
 import { lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { outgoingTransitions } from "#machines/lib/reach.ts";

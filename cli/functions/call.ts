@@ -1,5 +1,5 @@
-import { causeIn } from "#api/causes.ts";
 import { functions, runs } from "#api/resources.ts";
+import { causeIn } from "#api/status/causes.ts";
 import { StatusError } from "#kube/transport.ts";
 import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
 import { type CallTarget, callFunction } from "#sdk/functions/functions.ts";

@@ -1,4 +1,4 @@
-import { scalingOf } from "#api/functions.ts";
+import { scalingOf } from "#api/functions/replicas.ts";
 import { findFunction } from "#sdk/functions/manage.ts";
 import { readFunctionLog } from "#sdk/logs/function-log.ts";
 import type { RunLogOptions } from "#sdk/logs/logs.ts";

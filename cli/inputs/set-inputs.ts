@@ -1,5 +1,5 @@
-import { formatFieldError } from "#api/field-error.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
+import { formatFieldError } from "#api/kubernetes/field-error.ts";
 import { workflows } from "#api/resources.ts";
 import { compileInputs, type InputValue, inputValues } from "#workflows/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";

@@ -1,9 +1,9 @@
 /** `--upload NAME=PATH`, which passes a local file or folder as an artifact input. */
 
+import { describeStore } from "#api/artifacts/store-location.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runtimes, workflows } from "#api/resources.ts";
-import { describeStore } from "#api/store-location.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";

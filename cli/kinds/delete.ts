@@ -1,4 +1,4 @@
-import { isFromArchive } from "#api/archive-api.ts";
+import { isFromArchive } from "#api/archive/api.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { waitForArchival } from "#kube/archive-client.ts";
 import { createSummaryClient } from "#kube/client.ts";

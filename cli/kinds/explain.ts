@@ -1,4 +1,4 @@
-import { type Reason, reasonGroups, reasons } from "#api/reasons.ts";
+import { type Reason, reasonGroups, reasons } from "#api/status/reasons.ts";
 import { printable } from "#sdk/text.ts";
 import { suggestion } from "../closest.ts";
 import { inCluster } from "../cluster/context.ts";

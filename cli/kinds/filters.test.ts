@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { runPhases } from "#api/run-phases.ts";
+import { runPhases } from "#api/runs/phases.ts";
 import { selectionsOf } from "./filters.ts";
 import { kinds } from "./kinds.ts";
 import type { FilterFlags } from "./types.ts";

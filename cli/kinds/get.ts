@@ -1,4 +1,4 @@
-import { isFromArchive } from "#api/archive-api.ts";
+import { isFromArchive } from "#api/archive/api.ts";
 import { inCluster } from "../cluster/context.ts";
 import { CliError } from "../errors.ts";
 import { parseFormat } from "../output/format.ts";

@@ -2,12 +2,12 @@
  * The kinds as `krt` presents them. The verbs derive their behavior from each kind's record, so this table lists only the
  * exceptions. Every command loads it, so it must import the code of a kind lazily.
  */
-import { isBatchDone } from "#api/batches.ts";
+import { isBatchDone } from "#api/batches/children.ts";
 import { type KindRecord, kindRecords } from "#api/kind-records.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { functions, workflowRuns } from "#api/resources.ts";
-import { runPhases } from "#api/run-phases.ts";
-import { isTerminal } from "#api/runs.ts";
+import { runPhases } from "#api/runs/phases.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { suggestion } from "../closest.ts";
 import { kindCalled, nameOfKind, sessionName } from "../cluster/object-name.ts";
 import { CliError } from "../errors.ts";

@@ -1,5 +1,5 @@
 import type { KubeObject } from "#api/meta.ts";
-import { unfinishedRuns } from "#api/runs.ts";
+import { unfinishedRuns } from "#api/runs/spec.ts";
 import { listAll } from "#kube/client.ts";
 import { printable } from "#sdk/text.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";

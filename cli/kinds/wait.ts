@@ -1,7 +1,7 @@
-import { findCondition, isTrue } from "#api/conditions.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { adviceFor } from "#api/reason-advice.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { findCondition, isTrue } from "#api/status/conditions.ts";
+import { adviceFor } from "#api/status/reason-advice.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { waitUntil } from "#sdk/cluster/watch.ts";

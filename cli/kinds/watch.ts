@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { watchSelection } from "#sdk/cluster/watch.ts";
 import type { ClusterContext } from "../cluster/context.ts";

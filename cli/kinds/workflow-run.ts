@@ -1,8 +1,8 @@
 /** The verbs that differ for WorkflowRuns. */
 
-import { unknownUser } from "#api/identity.ts";
 import { kindRecords } from "#api/kind-records.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { unknownUser } from "#api/kubernetes/identity.ts";
 import type { RunLogOptions } from "#sdk/logs/logs.ts";
 import { printable } from "#sdk/text.ts";
 import { renderTree } from "#sdk/workflows/tree.ts";

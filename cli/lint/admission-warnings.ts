@@ -1,5 +1,5 @@
 /** Reports the warnings of admission at their positions in the files. */
-import type { FieldError } from "#api/field-error.ts";
+import type { FieldError } from "#api/kubernetes/field-error.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { actions, workflowRuns, workflows } from "#api/resources.ts";
 import { changedByYaml } from "#workflows/changed-by-yaml.ts";

@@ -1,4 +1,4 @@
-import type { FieldError } from "#api/field-error.ts";
+import type { FieldError } from "#api/kubernetes/field-error.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";

@@ -1,5 +1,5 @@
 import { labels } from "#api/labels.ts";
-import { podContainers } from "#api/pod-layout.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { conditionOf, type Pod, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import type { Client } from "#kube/resource.ts";

@@ -1,5 +1,5 @@
-import type { LogRecord } from "#api/log-record.ts";
-import { Once } from "#api/log-repeats.ts";
+import type { LogRecord } from "#api/logs/record.ts";
+import { Once } from "#api/logs/repeats.ts";
 import type { Cluster } from "#local/cluster.ts";
 import type { Executions } from "#sdk/cluster/executions.ts";
 import { failuresOf } from "#sdk/workflows/failures.ts";

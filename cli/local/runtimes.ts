@@ -1,8 +1,8 @@
-import { sharedCoresAnnotation } from "#api/batches.ts";
+import { sharedCoresAnnotation } from "#api/batches/children.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { New } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
-import { capacityOf } from "#api/runtimes.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";

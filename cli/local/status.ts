@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { runs } from "#api/resources.ts";
-import { runPhases } from "#api/run-phases.ts";
+import { runPhases } from "#api/runs/phases.ts";
 import { conditionOf, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import { inCluster } from "../cluster/context.ts";

@@ -1,7 +1,7 @@
 /** Lets `krt local run` run a workflow with `valueFrom` without the Secrets and Runtimes of a cluster. */
 
-import { listedIn } from "#api/references.ts";
 import { runtimes } from "#api/resources.ts";
+import { listedIn } from "#api/runs/references.ts";
 import { secrets } from "#kube/builtin.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import { referencesOf } from "../manifests/references.ts";

@@ -1,6 +1,7 @@
 /** A dry run compares a workflow's Secrets and ConfigMaps with the stored Runtimes, which the files may have edited. */
-import { listedIn } from "#api/references.ts";
+
 import { runtimes } from "#api/resources.ts";
+import { listedIn } from "#api/runs/references.ts";
 import type { Client } from "#kube/resource.ts";
 import type { StatusError } from "#kube/transport.ts";
 import { managerOf } from "#sdk/definitions/ownership.ts";

@@ -1,5 +1,5 @@
 import { identifierPattern } from "#api/kinds/job.ts";
-import { patterns } from "#api/schema.ts";
+import { patterns } from "#api/schema/kind.ts";
 import type { Scalar } from "./parse.ts";
 import { notAString, type WrongType } from "./wrong-type.ts";
 

@@ -1,5 +1,5 @@
 import { isKind, kinds } from "#api/crd/kinds.ts";
-import { type FieldError, formatFieldError } from "#api/field-error.ts";
+import { type FieldError, formatFieldError } from "#api/kubernetes/field-error.ts";
 import { findGoField } from "#api/unsupported/go-fields.ts";
 import { StatusError } from "#kube/transport.ts";
 import { suggestion } from "../closest.ts";

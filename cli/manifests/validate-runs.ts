@@ -1,8 +1,8 @@
 /** Validates the runs of a plan before their definitions are stored, with a dry run of each run as a trial. */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { type TrialDefinition, trialDefinitions } from "#api/trials.ts";
 import { maxSpecBytes } from "#api/validation/size.ts";
+import { type TrialDefinition, trialDefinitions } from "#api/workflows/trials.ts";
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { beforeUpload, dryRunClient } from "#sdk/definitions/store.ts";

@@ -1,5 +1,5 @@
-import type { ReferenceKind } from "#api/pod-layout.ts";
 import { actions, workflowRuns, workflows } from "#api/resources.ts";
+import type { ReferenceKind } from "#api/runtimes/pod-layout.ts";
 import { asString } from "#workflows/written-values.ts";
 import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";

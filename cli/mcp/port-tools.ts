@@ -1,6 +1,6 @@
 import type { McpServer, ServerContext } from "@modelcontextprotocol/server";
 import { z } from "zod";
-import { maxPort } from "#api/session-ports.ts";
+import { maxPort } from "#api/sessions/port-protocol.ts";
 import type { SessionPorts } from "#sdk/sessions/ports.ts";
 
 type Use = <T>(context: ServerContext, activity: string, work: (session: SessionPorts) => Promise<T>) => Promise<T>;

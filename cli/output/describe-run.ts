@@ -1,4 +1,4 @@
-import { type ArtifactLifetime, describeLifetime, ownLifetimeOf } from "#api/artifact-expiry.ts";
+import { type ArtifactLifetime, describeLifetime, ownLifetimeOf } from "#api/artifacts/expiry.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { printable, size } from "#sdk/text.ts";
 import { formatDuration } from "#util/duration.ts";

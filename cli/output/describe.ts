@@ -1,7 +1,7 @@
 /** The parts of `krt describe` that all kinds share. */
 import type { KindRecord } from "#api/kind-records.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { adviceFor } from "#api/reason-advice.ts";
+import { adviceFor } from "#api/status/reason-advice.ts";
 import type { Event } from "#kube/builtin.ts";
 import { printable } from "#sdk/text.ts";
 import { age } from "#util/human-duration.ts";

@@ -1,4 +1,4 @@
-import { archiveColumns, archiveGroup } from "#api/archive-api.ts";
+import { archiveColumns, archiveGroup } from "#api/archive/api.ts";
 import { type Column, kindRecords } from "#api/kind-records.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { apiVersionOf } from "#kube/builtin.ts";

@@ -1,10 +1,10 @@
-import { summarizeExit } from "#api/exit-message.ts";
-import { type JobTimes, queuedMsOf, runningMsOf, shownPhase } from "#api/job-times.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { isTerminal } from "#api/runs.ts";
-import { shownStepName } from "#api/step-title.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { summarizeExit } from "#api/logs/exit-message.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { type JobTimes, queuedMsOf, runningMsOf, shownPhase } from "#api/workflows/job-times.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { shownStepName } from "#api/workflows/step-title.ts";
 import { printable } from "#sdk/text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
 import { formatDuration } from "#util/duration.ts";

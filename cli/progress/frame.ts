@@ -1,5 +1,5 @@
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { cut, paint } from "#sdk/text.ts";
 import { renderRun, renderTree } from "#sdk/workflows/tree.ts";
 import { waitLine } from "./changes.ts";

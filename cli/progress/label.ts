@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { shownStepName } from "#api/step-title.ts";
+import { shownStepName } from "#api/workflows/step-title.ts";
 import { printable } from "#sdk/text.ts";
 import { noneUsed, type UsedRuns } from "#sdk/workflows/used-runs.ts";
 import { maxLevels } from "#workflows/uses.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { LogRecord } from "#api/log-record.ts";
+import type { LogRecord } from "#api/logs/record.ts";
 import { recordText, terminalText } from "./log-line.ts";
 
 const record = (part: Partial<LogRecord>): LogRecord => ({

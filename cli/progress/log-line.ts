@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
-import { type LogRecord, recordBytes } from "#api/log-record.ts";
+import { type LogRecord, recordBytes } from "#api/logs/record.ts";
 import { printable } from "#sdk/text.ts";
 import { inWords } from "#sdk/workflows/commands.ts";
 

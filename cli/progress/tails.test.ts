@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { LogRecord } from "#api/log-record.ts";
+import type { LogRecord } from "#api/logs/record.ts";
 import { Tails } from "./tails.ts";
 
 const logRecord = (message: string, attempt = 1, stream: LogRecord["stream"] = "stderr"): LogRecord => ({

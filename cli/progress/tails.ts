@@ -1,4 +1,4 @@
-import type { LogRecord } from "#api/log-record.ts";
+import type { LogRecord } from "#api/logs/record.ts";
 import { type LogReport, LogScanner } from "#sdk/workflows/log-report.ts";
 import { recordText, terminalText } from "./log-line.ts";
 

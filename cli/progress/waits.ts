@@ -1,8 +1,8 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { adviceFor } from "#api/reason-advice.ts";
-import { isInstalling } from "#api/runs.ts";
+import { isInstalling } from "#api/runs/spec.ts";
+import { adviceFor } from "#api/status/reason-advice.ts";
 import { conditionOf } from "#kube/builtin.ts";
 import { lackOf } from "#sdk/workflows/tree-model.ts";
 import type { UsedRuns } from "#sdk/workflows/used-runs.ts";

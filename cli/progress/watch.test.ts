@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
-import type { LogRecord } from "#api/log-record.ts";
+import type { LogRecord } from "#api/logs/record.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";

@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
-import type { LogRecord } from "#api/log-record.ts";
-import { isTerminal } from "#api/runs.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import type { LogRecord } from "#api/logs/record.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { type Executions, ExecutionsWatch } from "#sdk/cluster/executions.ts";
 import type { Cancel } from "#system/ports.ts";

@@ -1,5 +1,5 @@
 import { basename, join, posix, resolve, sep } from "node:path";
-import type { SessionFile } from "#api/session-api.ts";
+import type { SessionFile } from "#api/sessions/api.ts";
 import { isLocalName } from "#sdk/artifacts/local-names.ts";
 import type { CopyFiles } from "#sdk/local-files.ts";
 import { OperationFailedError } from "#sdk/sessions/errors.ts";

@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError } from "commander";
-import { maxPort, maxPortUrlSeconds } from "#api/session-ports.ts";
+import { maxPort, maxPortUrlSeconds } from "#api/sessions/port-protocol.ts";
 import type { PortForward } from "#sdk/sessions/port-forward.ts";
 import type { SessionPorts } from "#sdk/sessions/ports.ts";
 import { aborted } from "../aborted.ts";

@@ -1,6 +1,7 @@
 /** The part of the final summary that explains why a result might not be the same on GitHub. */
-import { sourceJobId } from "#api/git-source.ts";
+
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { sourceJobId } from "#api/sources/git.ts";
 import { paint, printable } from "#sdk/text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
 import { stepLabel } from "../progress/label.ts";

@@ -1,5 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
-import { type Reason, reasons } from "#api/reasons.ts";
+import { type Reason, reasons } from "#api/status/reasons.ts";
 import { type Cause, causesOf, type Failure, matrixValues } from "#sdk/workflows/failures.ts";
 import { errorsIn, type LogReport } from "#sdk/workflows/log-report.ts";
 import type { UsedRuns } from "#sdk/workflows/used-runs.ts";

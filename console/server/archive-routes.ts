@@ -1,7 +1,7 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
-import { archivable, archivedResource } from "#api/archive-api.ts";
-import { Closed, Flag, Text } from "#api/contract.ts";
+import { archivable, archivedResource } from "#api/archive/api.ts";
+import { Closed, Flag, Text } from "#api/schema/contract.ts";
 import { listArchived, readArchivedFamily } from "#kube/archive-client.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";

@@ -3,7 +3,7 @@ import type { FastifyInstance } from "fastify";
 import { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { Time } from "#api/schema.ts";
+import { Time } from "#api/schema/kind.ts";
 import { readArtifactLifetime } from "#kube/artifact-owner.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { addRoute } from "#process/routes.ts";

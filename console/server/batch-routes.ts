@@ -1,9 +1,9 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
+import { unpackIndexes } from "#api/batches/packed-indexes.ts";
+import { resultsPath } from "#api/batches/results-api.ts";
 import { ItemResult, type ResultsPage } from "#api/gateway/batches.ts";
-import { unpackIndexes } from "#api/packed-indexes.ts";
 import { batches } from "#api/resources.ts";
-import { resultsPath } from "#api/results-api.ts";
 import { addRoute } from "#process/routes.ts";
 import { readBatchErrors } from "#sdk/batch-errors.ts";
 import { changeBatch, retryBatch } from "#sdk/batches/batches.ts";

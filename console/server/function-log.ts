@@ -1,4 +1,4 @@
-import type { LogItem } from "#api/log-api.ts";
+import type { LogItem } from "#api/logs/api.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { readFunctionLog } from "#sdk/logs/function-log.ts";
 import { replicaPrefixer } from "#sdk/logs/merge.ts";

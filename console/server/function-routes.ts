@@ -1,5 +1,5 @@
 import type { FastifyInstance } from "fastify";
-import { functionMetricsPath } from "#api/function-api.ts";
+import { functionMetricsPath } from "#api/functions/api.ts";
 import { FunctionMetrics } from "#api/gateway/function-metrics.ts";
 import { functions, runs } from "#api/resources.ts";
 import { addRoute } from "#process/routes.ts";

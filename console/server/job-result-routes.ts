@@ -1,10 +1,10 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
-import { Closed } from "#api/contract.ts";
-import { summarizeExit } from "#api/exit-message.ts";
-import { runningMsOf } from "#api/job-times.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { summarizeExit } from "#api/logs/exit-message.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { Closed } from "#api/schema/contract.ts";
+import { runningMsOf } from "#api/workflows/job-times.ts";
 import type { Client } from "#kube/resource.ts";
 import { addRoute } from "#process/routes.ts";
 import { causesOf, type Failure, failuresOf } from "#sdk/workflows/failures.ts";

@@ -1,6 +1,6 @@
-import { checkSchema } from "#api/check-schema.ts";
-import { type LogItem, logsGroup, startCursor } from "#api/log-api.ts";
+import { type LogItem, logsGroup, startCursor } from "#api/logs/api.ts";
 import type { ApiStatus } from "#api/meta.ts";
+import { checkSchema } from "#api/schema/check.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { createLogs } from "#sdk/logs/logs.ts";

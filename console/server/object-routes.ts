@@ -1,7 +1,7 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { stringify } from "yaml";
-import { MapOf } from "#api/schema.ts";
+import { MapOf } from "#api/schema/kind.ts";
 import { apiVersionOf } from "#kube/builtin.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { lifecycles } from "#machines/index.ts";

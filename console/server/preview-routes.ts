@@ -1,8 +1,8 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
-import { isFromArchive } from "#api/archive-api.ts";
-import { Closed, Text } from "#api/contract.ts";
+import { isFromArchive } from "#api/archive/api.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { Closed, Text } from "#api/schema/contract.ts";
 import { readChangedTemplates, readRevision } from "#controllers/workflow-run/actions/changed-templates.ts";
 import { previewRetry, previewSkip } from "#controllers/workflow-run/actions/preview-retry.ts";
 import { readRetryTarget } from "#controllers/workflow-run/actions/read-retry-target.ts";

@@ -3,7 +3,7 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { jobResultsOf } from "#api/workflow-summary.ts";
+import { jobResultsOf } from "#api/workflows/summary.ts";
 import type { Selection, Watchable } from "../protocol.ts";
 import { resourceOf } from "../watchable.ts";
 import type { ResourceAttributes } from "./permissions.ts";

@@ -7,7 +7,7 @@ import {
   sessionPath,
   sessionProtocol,
   sessionsGroup,
-} from "#api/session-api.ts";
+} from "#api/sessions/api.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isNotFound, type MessageSocket, StatusError, TransportError } from "#kube/transport.ts";
 import type { Clock, Random } from "#system/ports.ts";

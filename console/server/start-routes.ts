@@ -1,9 +1,9 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
-import { Text } from "#api/contract.ts";
-import { formatFieldError } from "#api/field-error.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { formatFieldError } from "#api/kubernetes/field-error.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { Text } from "#api/schema/contract.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
 import { compileInputs, inputValues } from "#workflows/inputs.ts";

@@ -1,12 +1,12 @@
-import { checkSchema } from "#api/check-schema.ts";
 import { runs } from "#api/resources.ts";
+import { checkSchema } from "#api/schema/check.ts";
 import {
   type ClientMessage,
   decodeMessage,
   encodeMessage,
   type ServerMessage,
   sessionCloseCodes,
-} from "#api/session-api.ts";
+} from "#api/sessions/api.ts";
 import { type MessageSocket, SocketClosedError, StatusError, TransportError } from "#kube/transport.ts";
 import type { Cancel, Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";

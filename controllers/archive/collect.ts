@@ -1,11 +1,11 @@
 /** Assembles the archive record of a finished run. */
-import { archivedAnnotation } from "#api/archive-state.ts";
-import { isBatchDone } from "#api/batches.ts";
+import { archivedAnnotation } from "#api/archive/state.ts";
+import { isBatchDone } from "#api/batches/children.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { type KubeObject, keyOf, type ObjectMeta } from "#api/meta.ts";
-import { isTerminal } from "#api/runs.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import { hasLostJobs } from "#archive/record.ts";
 import type { Informers } from "#controllers/informers.ts";

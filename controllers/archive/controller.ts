@@ -4,12 +4,12 @@ import {
   archiveFinalizer,
   hasArchiveFinalizer,
   isArchived,
-} from "#api/archive-state.ts";
-import { isBatchDone } from "#api/batches.ts";
+} from "#api/archive/state.ts";
+import { isBatchDone } from "#api/batches/children.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Archive, ArchiveRecord } from "#archive/port.ts";
 import { mergeRecords } from "#archive/record.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";

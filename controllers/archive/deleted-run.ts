@@ -1,8 +1,8 @@
 /** Gives a run that was deleted unfinished a final status. Otherwise, its name would find the result of an earlier run. */
 
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { withKstatus } from "#api/kstatus.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { withKstatus } from "#api/status/kstatus.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { interruptChildren } from "#archive/interrupted.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import { withHistory } from "#machines/lib/history.ts";

@@ -6,9 +6,9 @@ import {
   identityAnnotations,
   identityMismatch,
   identityRecordOf,
-} from "#api/archive-identity.ts";
-import { sweepsWithoutArchive } from "#api/archive-references.ts";
-import { archivedAnnotation, isArchived } from "#api/archive-state.ts";
+} from "#api/archive/identity.ts";
+import { sweepsWithoutArchive } from "#api/archive/references.ts";
+import { archivedAnnotation, isArchived } from "#api/archive/state.ts";
 import type { DatabaseIdentity } from "#archive/port.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import type { PoolSettings } from "#controllers/runtime-pool/index.ts";

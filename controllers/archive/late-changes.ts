@@ -1,4 +1,4 @@
-import { hasArchiveFinalizer, isArchived } from "#api/archive-state.ts";
+import { hasArchiveFinalizer, isArchived } from "#api/archive/state.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { descriptionOf } from "#archive/record.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";

@@ -1,11 +1,11 @@
 /** Keeps the objects of a WorkflowRun in the cluster until the archive has them. */
 
-import { sweepsWithoutArchive } from "#api/archive-references.ts";
-import { archiveFinalizer, hasArchiveFinalizer, isArchived } from "#api/archive-state.ts";
+import { sweepsWithoutArchive } from "#api/archive/references.ts";
+import { archiveFinalizer, hasArchiveFinalizer, isArchived } from "#api/archive/state.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { familyOf, ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readLedger } from "#api/batch-ledger.ts";
+import { readLedger } from "#api/batches/ledger.ts";
 import { makeRun } from "#controllers/scheduler/testing/builders.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import { account } from "./account.ts";

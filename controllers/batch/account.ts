@@ -1,11 +1,11 @@
 /** Records in the ledger what the chunks have reported. Recording the same report again changes nothing. */
 
-import { type Chunk, type Ledger, resultStoreOf } from "#api/batch-ledger.ts";
-import { firstSegmentOf } from "#api/batches.ts";
+import { firstSegmentOf } from "#api/batches/children.ts";
+import { type Chunk, type Ledger, resultStoreOf } from "#api/batches/ledger.ts";
+import { unpackIndexes } from "#api/batches/packed-indexes.ts";
 import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { unpackIndexes } from "#api/packed-indexes.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import type { ChunkFailure } from "#machines/batch/status.ts";
 import { exponentialDelay } from "#util/backoff.ts";
 import { intersect, sizeOf, span, subtract, unite } from "#util/index-set.ts";

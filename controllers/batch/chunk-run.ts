@@ -1,6 +1,6 @@
-import type { Chunk, Ledger } from "#api/batch-ledger.ts";
-import { completionsOf, hasItemDirectories, linesOf } from "#api/batches.ts";
-import { groupsAnnotation, inheritedGroups } from "#api/concurrency-groups.ts";
+import { completionsOf, hasItemDirectories, linesOf } from "#api/batches/children.ts";
+import type { Chunk, Ledger } from "#api/batches/ledger.ts";
+import { packIndexes } from "#api/batches/packed-indexes.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { ChunkSpec } from "#api/kinds/chunk.ts";
 import type { Run } from "#api/kinds/run.ts";
@@ -8,8 +8,8 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, apiVersion, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { chunkName } from "#api/names.ts";
-import { packIndexes } from "#api/packed-indexes.ts";
 import { batches } from "#api/resources.ts";
+import { groupsAnnotation, inheritedGroups } from "#api/workflows/concurrency-groups.ts";
 import { rangesOf } from "#util/index-set.ts";
 
 export type NewChunk = New<Run>;

@@ -1,12 +1,12 @@
-import { controllingBatch, hasBatchEnded, isBatchDone } from "#api/batches.ts";
-import { replicaIndex } from "#api/functions.ts";
+import { controllingBatch, hasBatchEnded, isBatchDone } from "#api/batches/children.ts";
+import { replicaIndex } from "#api/functions/replicas.ts";
 import type { Batch, BatchStatus } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
 import { chunkName } from "#api/names.ts";
-import type { Reason } from "#api/reasons.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";

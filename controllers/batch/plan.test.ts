@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { readLedger } from "#api/batch-ledger.ts";
-import { sharedCoresAnnotation } from "#api/batches.ts";
+import { sharedCoresAnnotation } from "#api/batches/children.ts";
+import { readLedger } from "#api/batches/ledger.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import { makeRuntime } from "../scheduler/testing/builders.ts";
 import { handOut, parallelismOf } from "./plan.ts";

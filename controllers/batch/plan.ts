@@ -3,12 +3,12 @@
  * item. A wrong estimate is cheap, because a chunk returns the items that it has not started when its time slice ends.
  */
 
-import { type Chunk, type Ledger, unfinishedOf } from "#api/batch-ledger.ts";
-import { maxChunkItems, maxParallelism } from "#api/batch-limits.ts";
-import { completionsOf, sharedCoresAnnotation } from "#api/batches.ts";
+import { completionsOf, sharedCoresAnnotation } from "#api/batches/children.ts";
+import { type Chunk, type Ledger, unfinishedOf } from "#api/batches/ledger.ts";
+import { maxChunkItems, maxParallelism } from "#api/batches/limits.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { capacityOf, replicasOf } from "#api/runtimes.ts";
+import { capacityOf, replicasOf } from "#api/runtimes/spec.ts";
 import type { ReconcileTime, ReconcileTimer } from "#kube/reconcile-time.ts";
 import { lowest, sizeOf, subtract } from "#util/index-set.ts";
 import { parseTime, timestamp } from "#util/time.ts";

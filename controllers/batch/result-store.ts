@@ -2,10 +2,11 @@
  * All results of a Batch must be in one artifact store, although its Runtime can change. The ledger therefore records the store,
  * and the scheduler assigns chunks only to Pods that have it.
  */
-import { hasFinishedItems, type Ledger, noStore, unfinishedOf } from "#api/batch-ledger.ts";
-import { completionsOf } from "#api/batches.ts";
+
+import { describeStore } from "#api/artifacts/store-location.ts";
+import { completionsOf } from "#api/batches/children.ts";
+import { hasFinishedItems, type Ledger, noStore, unfinishedOf } from "#api/batches/ledger.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { describeStore } from "#api/store-location.ts";
 import type { Seen } from "./seen.ts";
 
 export const storeOf = ({ spec }: Runtime): string => describeStore(spec.artifactStore) ?? noStore;

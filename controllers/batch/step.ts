@@ -1,15 +1,15 @@
 /** One pass over a Batch, as a pure function: record the reports, advance the statechart, and hand out chunks. */
 
-import { type Chunk, type Ledger, readLedger, resultStoreOf, succeededOf, writeLedger } from "#api/batch-ledger.ts";
-import { maxChunkDirectories } from "#api/batch-limits.ts";
-import { completionsOf, hasBatchEnded, hasItemDirectories, isBatchDone } from "#api/batches.ts";
-import { removeCondition, setCondition } from "#api/conditions.ts";
+import { completionsOf, hasBatchEnded, hasItemDirectories, isBatchDone } from "#api/batches/children.ts";
+import { type Chunk, type Ledger, readLedger, resultStoreOf, succeededOf, writeLedger } from "#api/batches/ledger.ts";
+import { maxChunkDirectories } from "#api/batches/limits.ts";
 import { type BatchStatus, maxRangesLength } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { withKstatus } from "#api/kstatus.ts";
 import type { Condition } from "#api/meta.ts";
-import type { Reason } from "#api/reasons.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { removeCondition, setCondition } from "#api/status/conditions.ts";
+import { withKstatus } from "#api/status/kstatus.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import type { Decision } from "#kube/reconcile.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { batchMachine, batchStatus, restoreBatch } from "#machines/batch/machine.ts";

@@ -1,12 +1,12 @@
 /** Describes the difference between two stored versions of an object, for the log. This module is pure. */
-import { scalingOf } from "#api/functions.ts";
+import { scalingOf } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import { replacedAt } from "#api/replaced-run.ts";
+import { replacedAt } from "#api/workflows/replaced-run.ts";
 import { scalingOfPool } from "#controllers/runtime-pool/events.ts";
 import { whySuperseded } from "#controllers/workflow-run/concurrency/memberships.ts";
 import { isBad } from "#machines/work/derive.ts";

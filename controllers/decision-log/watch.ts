@@ -11,7 +11,7 @@ import {
   workflowRuns,
   workflows,
 } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import type { Informers } from "#controllers/informers.ts";
 import type { CacheReader } from "#kube/cache.ts";
 import type { ResourceType } from "#kube/resource.ts";

@@ -1,4 +1,4 @@
-import type { FunctionScaling } from "#api/functions.ts";
+import type { FunctionScaling } from "#api/functions/replicas.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 
 /** The numbers of replicas that a Function has needed recently. It exists only in memory, so that load causes no writes. */

@@ -1,11 +1,11 @@
 import type { Installation } from "#agent-link/port.ts";
-import { callsInFlight, demandRef, demandValidMs } from "#api/function-demand.ts";
-import { controllingFunction, replicaIndex, scalingOf } from "#api/functions.ts";
+import { callsInFlight, demandRef, demandValidMs } from "#api/functions/demand.ts";
+import { controllingFunction, replicaIndex, scalingOf } from "#api/functions/replicas.ts";
 import type { FunctionStatus } from "#api/kinds/function.ts";
 import { functionFinalizer, labels } from "#api/labels.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { functions } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { configMaps } from "#kube/builtin.ts";

@@ -1,4 +1,4 @@
-import { acceptsCalls, isReplicaOf } from "#api/functions.ts";
+import { acceptsCalls, isReplicaOf } from "#api/functions/replicas.ts";
 import type { FunctionResource, FunctionRevision } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { functionFinalizer } from "#api/labels.ts";

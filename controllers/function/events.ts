@@ -1,5 +1,5 @@
 import type { FunctionStatus } from "#api/kinds/function.ts";
-import type { Reason } from "#api/reasons.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import type { StatusEvent } from "#controllers/status-events.ts";
 
 /** Returns the Events for a status change: a rollout that begins or completes, and each failure of a replica. */

@@ -1,8 +1,8 @@
 /** Tracks the failures of each revision, which determine the back-off and the `Degraded` condition. */
 
-import { replicaIndex } from "#api/functions.ts";
+import { replicaIndex } from "#api/functions/replicas.ts";
 import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
-import type { Reason } from "#api/reasons.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import * as rollout from "#machines/function/status.ts";
 import { clip } from "#machines/lib/text.ts";

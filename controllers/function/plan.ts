@@ -1,7 +1,7 @@
 import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
-import type { Reason } from "#api/reasons.ts";
-import { requestsOf } from "#api/runs.ts";
+import { requestsOf } from "#api/runs/spec.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { replicaIndex } from "#api/functions.ts";
+import { replicaIndex } from "#api/functions/replicas.ts";
 import type { FunctionResource, FunctionTemplate } from "#api/kinds/function.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { labelForm } from "#api/names.ts";

@@ -1,12 +1,12 @@
 /** Builds the replica Runs of a Function, and classifies the existing ones. */
-import { acceptsCalls, replicaIndex } from "#api/functions.ts";
+import { acceptsCalls, replicaIndex } from "#api/functions/replicas.ts";
 import type { FunctionResource, FunctionTemplate } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { annotations, apiVersion, labels, nodeTopology, runtimePodTopology } from "#api/labels.ts";
 import type { New, NewMeta } from "#api/meta.ts";
 import { replicaName } from "#api/names.ts";
 import { functions } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { hasEnded, isDeleting, isDraining, isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 

@@ -1,10 +1,11 @@
 /** Derives the counts, the conditions and the bounded history in a Function's status. */
-import { type ConditionState, setCondition } from "#api/conditions.ts";
-import { replicaIndex, replicaSelector, scalingOf } from "#api/functions.ts";
+
+import { replicaIndex, replicaSelector, scalingOf } from "#api/functions/replicas.ts";
 import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
-import { withKstatus } from "#api/kstatus.ts";
 import type { Condition } from "#api/meta.ts";
-import type { Reason } from "#api/reasons.ts";
+import { type ConditionState, setCondition } from "#api/status/conditions.ts";
+import { withKstatus } from "#api/status/kstatus.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import { clip } from "#machines/lib/text.ts";
 import { isFailing } from "./failures.ts";
 import { deployedRevision, latestRevision, readyReplicas, type Seen, wantedReplicas } from "./seen.ts";

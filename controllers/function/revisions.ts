@@ -1,6 +1,6 @@
 /** Stores the templates of a Function's revisions in ControllerRevisions. */
 
-import { isReplicaOf, replicaSelector } from "#api/functions.ts";
+import { isReplicaOf, replicaSelector } from "#api/functions/replicas.ts";
 import type { FunctionResource, FunctionRevision, FunctionStatus, FunctionTemplate } from "#api/kinds/function.ts";
 import { labels } from "#api/labels.ts";
 import { type DeletionDeps, deleteObject } from "#controllers/decision-log/deletions.ts";

@@ -1,9 +1,9 @@
 /** Reads from the caches where a Function's Runtime has free slots. The scheduler still decides where each replica runs. */
-import { isReplicaOf } from "#api/functions.ts";
+import { isReplicaOf } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
-import { capacityOf } from "#api/runtimes.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
 import { awaitsSlot, type Informers } from "#controllers/informers.ts";
 import { isIsolated } from "#controllers/pods.ts";
 import { conditionOf } from "#kube/builtin.ts";

@@ -1,4 +1,4 @@
-import { scalingOf } from "#api/functions.ts";
+import { scalingOf } from "#api/functions/replicas.ts";
 import type { FunctionResource, FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
 import type { Replica } from "./replicas.ts";
 

@@ -1,9 +1,9 @@
 /** Chooses the Pod of a Pending workspace, or explains why there is none yet. */
 
-import { agentVersionOf, agentVersionToRestore } from "#api/agent-version.ts";
-import { hasSpaceFor, restoreBytesOf } from "#api/disk-space.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import { awaitsFirstRun } from "#api/workspace-binding.ts";
+import { agentVersionOf, agentVersionToRestore } from "#api/runtimes/agent-version.ts";
+import { awaitsFirstRun } from "#api/workspaces/binding.ts";
+import { hasSpaceFor, restoreBytesOf } from "#api/workspaces/disk-space.ts";
 import { isDraining, isReady, spaceOf } from "#controllers/pods.ts";
 import { maxUpdateWaitMs } from "#controllers/scheduler/up-to-date.ts";
 import type { Pod } from "#kube/builtin.ts";

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { agentVersions } from "#api/agent-version.ts";
 import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
 import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { controllerReference, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { timestamp } from "#util/time.ts";

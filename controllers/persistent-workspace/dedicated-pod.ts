@@ -2,9 +2,9 @@
 
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { podContainers, servicePrefix } from "#api/pod-layout.ts";
-import { isolatedPodsOf } from "#api/runtimes.ts";
-import { customPodOf, whyPodIsRejected } from "#api/workspace-pod.ts";
+import { podContainers, servicePrefix } from "#api/runtimes/pod-layout.ts";
+import { isolatedPodsOf } from "#api/runtimes/spec.ts";
+import { customPodOf, whyPodIsRejected } from "#api/workspaces/pod.ts";
 import { isReady } from "#controllers/pods.ts";
 import { type ContainerStatus, conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";

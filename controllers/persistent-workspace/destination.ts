@@ -2,11 +2,12 @@
  * Determines whether a job on a cordoned node has somewhere to go. A saved job cannot return to its Pod, and a node can stay
  * cordoned for hours, so a job without a destination continues until its Pod is evicted.
  */
-import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
+
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { keyOf } from "#api/meta.ts";
-import { capacityOf } from "#api/runtimes.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
+import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
 import { controllerOf, type Informers } from "#controllers/informers.ts";
 import { cordonTimeOf, hasDiskPressure } from "#controllers/pods.ts";
 import { pack, plainRequest, type Request } from "#controllers/runtime-pool/demand.ts";

@@ -1,7 +1,7 @@
-/** Finds the requests to delete a workspace before its TTL. See `api/workspace-eviction.ts` for the protocol. */
+/** Finds the requests to delete a workspace before its TTL. See `api/workspaces/eviction.ts` for the protocol. */
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { keyOf } from "#api/meta.ts";
-import { isMarkedForRemoval } from "#api/retirement.ts";
+import { isMarkedForRemoval } from "#api/runtimes/retirement.ts";
 import { diskReportOf } from "#controllers/agent-reports.ts";
 import type { Informers } from "#controllers/informers.ts";
 

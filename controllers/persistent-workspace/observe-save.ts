@@ -1,9 +1,9 @@
-import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
+import { describeStore } from "#api/artifacts/store-location.ts";
 import type { PersistentWorkspace, WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
-import { describeStore } from "#api/store-location.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
-import { pendingRestore, pendingSave, reportOn, retriedError } from "#api/workspace-save.ts";
+import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
+import { pendingRestore, pendingSave, reportOn, retriedError } from "#api/workspaces/save.ts";
 import { cordonTimeOf, hasEnded, isDeleting, isDraining, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod, PodTemplateSpec } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";

@@ -1,10 +1,10 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import { workspacePath } from "#api/names.ts";
-import { dedicatedPaths } from "#api/pod-layout.ts";
-import { awaitsFirstRun } from "#api/workspace-binding.ts";
-import { evictionThresholdOf } from "#api/workspace-eviction.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
+import { dedicatedPaths } from "#api/runtimes/pod-layout.ts";
+import { awaitsFirstRun } from "#api/workspaces/binding.ts";
+import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
 import { describeEnd, hasEnded, isDeleting, isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { isEvicted } from "#kube/pod-disruption.ts";

@@ -1,6 +1,6 @@
 /** When to pause a session automatically. */
 import type { Run } from "#api/kinds/run.ts";
-import { deadlineOf } from "#api/runs.ts";
+import { deadlineOf } from "#api/runs/spec.ts";
 import { isDeleting, isDraining } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 

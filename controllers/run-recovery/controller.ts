@@ -1,9 +1,9 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
-import { withKstatus } from "#api/kstatus.ts";
 import { keyOf } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
-import { withStatus } from "#api/status.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { withKstatus } from "#api/status/kstatus.ts";
+import { withStatus } from "#api/status/with-status.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { hasEnded } from "#controllers/pods.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";

@@ -1,6 +1,6 @@
-import { longestGracePeriod } from "#api/grace-period.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { installMsOf, isInstalling, retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
+import { longestGracePeriod } from "#api/runs/grace-period.ts";
+import { installMsOf, isInstalling, retryOf, silenceMs, timeoutOf } from "#api/runs/spec.ts";
 import { describeEnd, hasEnded, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { isEvicted } from "#kube/pod-disruption.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
-import { leavingCost, settleMs } from "#api/retirement.ts";
+import { leavingCost, settleMs } from "#api/runtimes/retirement.ts";
 import { workloadOf } from "#controllers/scheduler/workload.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";

@@ -1,8 +1,8 @@
 /** Sizes the current ReplicaSet of a Runtime that has `spec.autoscaling`. */
 
-import type { Amounts } from "#api/quantity.ts";
-import { settleMs } from "#api/retirement.ts";
-import type { Autoscaling } from "#api/runtimes.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
+import { settleMs } from "#api/runtimes/retirement.ts";
+import type { Autoscaling } from "#api/runtimes/spec.ts";
 import { hasDiskPressure, isReady, spaceOf } from "#controllers/pods.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
@@ -85,7 +85,7 @@ const fullestFirst = (a: ScaledPod, b: ScaledPod) =>
  * - A1: Add all Pods that the waiting Runs and jobs, the spare slots and the minimum need, in one step.
  * - A2: Mark a Pod for removal when it has not been needed for the idle timeout and holds only workspaces of finished jobs.
  * - A3: If a marked Pod is needed again or received work, remove the mark.
- * - A4: Remove the marked Pods when the marks have settled (see `api/retirement.ts`).
+ * - A4: Remove the marked Pods when the marks have settled (see `api/runtimes/retirement.ts`).
  * - A5: If there are more Pods than the maximum, drain the emptiest Pods. They keep their work for as long as it takes.
  */
 export function autoscale(seen: SeenScaled, { now, hasPassed }: ReconcileTime): ScalePlan {

@@ -2,9 +2,9 @@
 
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { keyOf } from "#api/meta.ts";
-import type { Amounts } from "#api/quantity.ts";
-import { capacityOf } from "#api/runtimes.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
 import { awaitsSlot } from "#controllers/informers.ts";
 import { DueSet } from "#controllers/scheduler/due-set.ts";
 import { pendingAction } from "#controllers/scheduler/policies/pending.ts";

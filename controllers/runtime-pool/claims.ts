@@ -2,8 +2,8 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
-import { capacityOf } from "#api/runtimes.ts";
-import { customPodOf, whyPodIsRejected } from "#api/workspace-pod.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
+import { customPodOf, whyPodIsRejected } from "#api/workspaces/pod.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { workloadOf } from "#controllers/scheduler/workload.ts";
 import { parseTime } from "#util/time.ts";

@@ -1,8 +1,9 @@
 /** Reports on a Runtime which confinement is in force in its Pods. Nodes can have different kernels, so the weakest Pod counts. */
-import { type ConditionState, removeCondition, setCondition } from "#api/conditions.ts";
-import { type ConfinementReport, landlockAbis } from "#api/confinement.ts";
+
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
+import { type ConfinementReport, landlockAbis } from "#api/runtimes/confinement.ts";
+import { type ConditionState, removeCondition, setCondition } from "#api/status/conditions.ts";
 import { hasEnded, isDeleting } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { Problem } from "./problem.ts";

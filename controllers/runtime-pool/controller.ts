@@ -1,14 +1,21 @@
-import { sweepsWithoutArchive } from "#api/archive-references.ts";
-import { isTrue } from "#api/conditions.ts";
+import { sweepsWithoutArchive } from "#api/archive/references.ts";
 import type { PersistentWorkspace, WorkspacePod } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
-import { autoscalingOf, capacityOf, drainTimeoutOf, isolatedPodsOf, replicasOf, waitTimeoutOf } from "#api/runtimes.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import {
+  autoscalingOf,
+  capacityOf,
+  drainTimeoutOf,
+  isolatedPodsOf,
+  replicasOf,
+  waitTimeoutOf,
+} from "#api/runtimes/spec.ts";
+import { isTrue } from "#api/status/conditions.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
 import { confinementReportOf } from "#controllers/agent-reports.ts";
 import { awaitsPod, awaitsSlot, type ControllerDeps, type Informers, savedJobsOf } from "#controllers/informers.ts";
 import { isPending } from "#controllers/persistent-workspace/jobs.ts";

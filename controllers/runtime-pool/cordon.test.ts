@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { annotations, labels } from "#api/labels.ts";
-import { leavingCost, settleMs } from "#api/retirement.ts";
+import { leavingCost, settleMs } from "#api/runtimes/retirement.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
 import { timestamp } from "#util/time.ts";

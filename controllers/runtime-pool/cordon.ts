@@ -1,7 +1,7 @@
 /** Moves a pool's work away from nodes that are about to be drained, and replaces the Pods of unreachable nodes. */
 
 import { annotations } from "#api/labels.ts";
-import { settleMs } from "#api/retirement.ts";
+import { settleMs } from "#api/runtimes/retirement.ts";
 import { cordonTimeOf, isReady } from "#controllers/pods.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";

@@ -1,6 +1,7 @@
 /** Estimates how many Pods a pool needs, by packing its waiting Runs into the free capacity as the scheduler would. */
-import { hasSpaceFor, type PodSpace } from "#api/disk-space.ts";
-import type { Amounts } from "#api/quantity.ts";
+
+import type { Amounts } from "#api/kubernetes/quantity.ts";
+import { hasSpaceFor, type PodSpace } from "#api/workspaces/disk-space.ts";
 import { LabelIndex } from "#controllers/scheduler/label-index.ts";
 import type { Workload } from "#controllers/scheduler/workload.ts";
 

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { findCondition } from "#api/conditions.ts";
 import { labels } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { createInformers } from "#controllers/informers.ts";
 import { controllerReference, type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { silentLogger } from "#system/silent-logger.ts";

@@ -3,7 +3,7 @@ import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { replicaSetName } from "#api/names.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { leavingCost } from "#api/retirement.ts";
+import { leavingCost } from "#api/runtimes/retirement.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import { objectFields } from "#controllers/decision-log/fields.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";

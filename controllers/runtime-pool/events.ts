@@ -1,8 +1,8 @@
-import { findCondition } from "#api/conditions.ts";
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import type { Condition } from "#api/meta.ts";
-import type { Reason } from "#api/reasons.ts";
-import { autoscalingOf } from "#api/runtimes.ts";
+import { autoscalingOf } from "#api/runtimes/spec.ts";
+import { findCondition } from "#api/status/conditions.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import { formatDuration } from "#util/duration.ts";
 
 export interface PoolEvent {

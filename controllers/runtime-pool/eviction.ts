@@ -1,7 +1,7 @@
 /** Determines which Pods `kubectl drain`, cluster-autoscaler and Karpenter may evict in order to remove a node. */
 
 import { annotations, labels } from "#api/labels.ts";
-import { settleMs } from "#api/retirement.ts";
+import { settleMs } from "#api/runtimes/retirement.ts";
 import { cordonTimeOf } from "#controllers/pods.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";

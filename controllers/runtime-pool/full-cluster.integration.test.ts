@@ -1,10 +1,10 @@
 /** Tests rollouts with the real controller, while the test acts as the ReplicaSet controller, the scheduler and the kubelet. */
 import { afterEach, expect, test } from "vitest";
-import { findCondition } from "#api/conditions.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { isMarkedForRemoval } from "#api/retirement.ts";
+import { isMarkedForRemoval } from "#api/runtimes/retirement.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { controllerOf } from "#controllers/informers.ts";
 import { isDraining, isReady } from "#controllers/pods.ts";
 import { controllerReference, type Pod, pods, replicaSets } from "#kube/builtin.ts";

@@ -2,8 +2,8 @@ import { callerNames, type Installation } from "#agent-link/port.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject, New } from "#api/meta.ts";
-import { podPorts } from "#api/pod-layout.ts";
 import { runtimes } from "#api/resources.ts";
+import { podPorts } from "#api/runtimes/pod-layout.ts";
 import {
   apiVersionOf,
   clusterRoles,

@@ -1,6 +1,6 @@
 /** Derives the template of isolated Pods from the template of the pool. */
 import { labels } from "#api/labels.ts";
-import { dedicatedPaths, podContainers, podPaths, podVolumes } from "#api/pod-layout.ts";
+import { dedicatedPaths, podContainers, podPaths, podVolumes } from "#api/runtimes/pod-layout.ts";
 import type { Container, PodTemplateSpec, VolumeMount } from "#kube/builtin.ts";
 
 const stateDirectory = "/agent-state";

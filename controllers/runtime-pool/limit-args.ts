@@ -1,9 +1,9 @@
 /** The executor's flags for the Runtime's default limits, and for the storage that it must keep from filling up. */
 
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
-import { limitAmounts, type StorageBudget } from "#api/limits.ts";
-import { podPaths, podVolumes } from "#api/pod-layout.ts";
-import { approximateAmount } from "#api/quantity.ts";
+import { approximateAmount } from "#api/kubernetes/quantity.ts";
+import { limitAmounts, type StorageBudget } from "#api/runs/limits.ts";
+import { podPaths, podVolumes } from "#api/runtimes/pod-layout.ts";
 import type { Container, PodSpec, Volume } from "#kube/builtin.ts";
 import { stableJson } from "#util/json.ts";
 import { type ClusterSettings, platformContainer } from "./on-cluster.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { annotations } from "#api/labels.ts";
-import { leavingCost } from "#api/retirement.ts";
+import { leavingCost } from "#api/runtimes/retirement.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
 import { timestamp } from "#util/time.ts";

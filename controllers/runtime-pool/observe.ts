@@ -1,5 +1,5 @@
 import { annotations } from "#api/labels.ts";
-import { leavingCost, settleMs } from "#api/retirement.ts";
+import { leavingCost, settleMs } from "#api/runtimes/retirement.ts";
 import { hasEnded, isDeleting, isReady as isPodReady } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime, ReconcileTimer } from "#kube/reconcile-time.ts";

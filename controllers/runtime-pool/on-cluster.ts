@@ -1,6 +1,6 @@
 import type { Installation } from "#agent-link/port.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
-import { podPaths, podPorts, podVolumes, tokenDirectory } from "#api/pod-layout.ts";
+import { podPaths, podPorts, podVolumes, tokenDirectory } from "#api/runtimes/pod-layout.ts";
 import type { Container, Volume } from "#kube/builtin.ts";
 
 /**

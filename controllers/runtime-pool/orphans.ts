@@ -2,7 +2,7 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { podContainers } from "#api/pod-layout.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { isIdle, type Plan, type Seen } from "./observe.ts";
 

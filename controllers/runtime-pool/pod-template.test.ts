@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
 import type { Runtime, workspaceVolumeSources } from "#api/kinds/runtime.ts";
-import { podContainers, podVolumes, tokenDirectory } from "#api/pod-layout.ts";
+import { podContainers, podVolumes, tokenDirectory } from "#api/runtimes/pod-layout.ts";
 import { type PoolSettings, podTemplate } from "./pod-template.ts";
 
 const settings: PoolSettings = {

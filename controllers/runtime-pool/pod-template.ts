@@ -1,10 +1,10 @@
-import { agentVersions } from "#api/agent-version.ts";
-import { gracePeriodOf } from "#api/grace-period.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { podContainers, podPaths, podPorts, podVolumes, referencePaths } from "#api/pod-layout.ts";
-import { identityArgs } from "#api/program-identity.ts";
-import { capacityOf, drainTimeoutOf, logBudgetOf } from "#api/runtimes.ts";
+import { gracePeriodOf } from "#api/runs/grace-period.ts";
+import { agentVersions } from "#api/runtimes/agent-version.ts";
+import { podContainers, podPaths, podPorts, podVolumes, referencePaths } from "#api/runtimes/pod-layout.ts";
+import { identityArgs } from "#api/runtimes/program-identity.ts";
+import { capacityOf, drainTimeoutOf, logBudgetOf } from "#api/runtimes/spec.ts";
 import type { Container, Open, PodTemplateSpec, Volume, VolumeMount } from "#kube/builtin.ts";
 import { storeAccess } from "#stores/descriptors.ts";
 import type { PreviousCluster } from "#stores/port.ts";

@@ -1,4 +1,4 @@
-import type { Reason } from "#api/reasons.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import { StatusError } from "#kube/transport.ts";
 
 /** A problem that keeps a pool from matching its Runtime, and that an immediate retry will not fix. */

@@ -2,10 +2,10 @@
  * A temporary Pod that reads a Runtime's store when no Pod of the pool can. It runs only the agent, with the agent's identity.
  */
 
-import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
-import { podContainers, podVolumes } from "#api/pod-layout.ts";
+import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
+import { podContainers, podVolumes } from "#api/runtimes/pod-layout.ts";
 import type { PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { storeAccess, storeOfPod } from "#stores/descriptors.ts";

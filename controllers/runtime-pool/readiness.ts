@@ -1,7 +1,7 @@
 /** Decides the conditions `Ready` and `Stalled` of a Runtime, which Helm and Flux wait for. */
 
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { autoscalingOf, isolatedPodsOf } from "#api/runtimes.ts";
+import { autoscalingOf, isolatedPodsOf } from "#api/runtimes/spec.ts";
 import { isDraining, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";

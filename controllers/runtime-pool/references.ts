@@ -1,6 +1,6 @@
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
-import { type ReferenceKind, referencePaths } from "#api/pod-layout.ts";
-import { listedIn } from "#api/references.ts";
+import { listedIn } from "#api/runs/references.ts";
+import { type ReferenceKind, referencePaths } from "#api/runtimes/pod-layout.ts";
 import type { Volume, VolumeMount } from "#kube/builtin.ts";
 
 interface Mounted {

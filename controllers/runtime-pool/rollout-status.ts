@@ -1,6 +1,6 @@
 /** Reports the progress of a rollout, and the reason why it is waiting. */
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { maxUnavailableOf } from "#api/runtimes.ts";
+import { maxUnavailableOf } from "#api/runtimes/spec.ts";
 import { isDeleting, isReady } from "#controllers/pods.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { isGone, type PoolPod, type Rollout, removalDeadline, type Seen } from "./observe.ts";

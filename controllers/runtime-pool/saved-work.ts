@@ -3,7 +3,7 @@ import { maxSavedWorkNames, type Runtime, type RuntimeStatus } from "#api/kinds/
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
-import { evictionThresholdOf } from "#api/workspace-eviction.ts";
+import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
 import { type Informers, savedJobsOf } from "#controllers/informers.ts";
 import { isIsolated } from "#controllers/pods.ts";
 import { isGone, type PoolChange, type PoolPod } from "./observe.ts";

@@ -2,7 +2,7 @@
 
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
-import { podContainers } from "#api/pod-layout.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { hasEnded, isDeleting, isIsolated, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";

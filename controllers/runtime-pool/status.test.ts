@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { findCondition } from "#api/conditions.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Condition } from "#api/meta.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import type { ContainerStatus, Pod, PodCondition, ReplicaSet } from "#kube/builtin.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import type { Seen } from "./observe.ts";

@@ -1,8 +1,8 @@
-import { setCondition } from "#api/conditions.ts";
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
-import { withStalled } from "#api/kstatus.ts";
 import { labels } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
+import { setCondition } from "#api/status/conditions.ts";
+import { withStalled } from "#api/status/kstatus.ts";
 import { hasEnded, isDeleting, isDraining, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";

@@ -3,7 +3,7 @@
  * its disk nearly full. Nothing would remove them, and the kubelet would never evict the Pod.
  */
 
-import { podContainers } from "#api/pod-layout.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { WorkspacePod } from "#api/kinds/persistent-workspace.ts";
-import { podVolumes } from "#api/pod-layout.ts";
+import { podVolumes } from "#api/runtimes/pod-layout.ts";
 import { makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import { isolatedTemplate } from "./isolated-template.ts";
 import { podTemplate } from "./pod-template.ts";

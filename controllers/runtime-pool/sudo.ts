@@ -1,6 +1,6 @@
 /** Lets programs in an isolated Pod become root in their own container, within the `baseline` Pod Security Standard. */
 import type { WorkspacePod } from "#api/kinds/persistent-workspace.ts";
-import { podContainers, servicePrefix } from "#api/pod-layout.ts";
+import { podContainers, servicePrefix } from "#api/runtimes/pod-layout.ts";
 import type { Container, Open, PodTemplateSpec } from "#kube/builtin.ts";
 import { imagePrograms } from "./on-cluster.ts";
 import { specifiedUser } from "./workspace-containers.ts";

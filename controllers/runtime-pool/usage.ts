@@ -1,14 +1,14 @@
 /** Reads from the caches what each Pod holds, and what is waiting for a Pod. */
 
-import { restoreBytesOf } from "#api/disk-space.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
-import { capacityOf } from "#api/runtimes.ts";
-import { evictionThresholdOf } from "#api/workspace-eviction.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
-import { expectsSave } from "#api/workspace-save.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
+import { restoreBytesOf } from "#api/workspaces/disk-space.ts";
+import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
+import { expectsSave } from "#api/workspaces/save.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { requestOfJob } from "#controllers/persistent-workspace/destination.ts";
 import { isOfFinishedJob, isOfRunningJob } from "#controllers/persistent-workspace/jobs.ts";

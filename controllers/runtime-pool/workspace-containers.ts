@@ -1,9 +1,9 @@
 /** Adds the containers that a workspace specifies to the template of its dedicated Pod. */
 import type { PodService, WorkspacePod } from "#api/kinds/persistent-workspace.ts";
+import { amountOf, approximateAmount, type Quantities, wholeNumber } from "#api/kubernetes/quantity.ts";
 import { annotations } from "#api/labels.ts";
-import { podContainers, servicePrefix } from "#api/pod-layout.ts";
-import { amountOf, approximateAmount, type Quantities, wholeNumber } from "#api/quantity.ts";
-import { databaseUser, type ServiceUser } from "#api/service-users.ts";
+import { podContainers, servicePrefix } from "#api/runtimes/pod-layout.ts";
+import { databaseUser, type ServiceUser } from "#api/workspaces/service-users.ts";
 import type { Container, PodTemplateSpec } from "#kube/builtin.ts";
 
 /** The workspace chooses only images, sizes, variables, health checks and non-root users. All access to the node and to volumes comes from the Runtime. */

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { agentVersions } from "#api/agent-version.ts";
-import { formatSpace } from "#api/disk-space.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { annotations } from "#api/labels.ts";
-import { archiveName } from "#api/workspace-archive.ts";
+import { agentVersions } from "#api/runtimes/agent-version.ts";
+import { archiveName } from "#api/workspaces/archive.ts";
+import { formatSpace } from "#api/workspaces/disk-space.ts";
 import { trimRun } from "./caches.ts";
 import { maxOvertaken } from "./engine.ts";
 import { makePod, makeRun, makeRuntime, makeWorkspace, type RunOptions } from "./testing/builders.ts";

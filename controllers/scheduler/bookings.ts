@@ -1,6 +1,6 @@
-import { agentVersionToRestore } from "#api/agent-version.ts";
-import { restoreBytesOf } from "#api/disk-space.ts";
 import type { Run } from "#api/kinds/run.ts";
+import { agentVersionToRestore } from "#api/runtimes/agent-version.ts";
+import { restoreBytesOf } from "#api/workspaces/disk-space.ts";
 import { jsonEqual } from "#util/json.ts";
 import { DueSet } from "./due-set.ts";
 import type { Ledger } from "./ledger.ts";

@@ -1,13 +1,13 @@
-import { inputBytesOf } from "#api/disk-space.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
+import { isIgnoredAfterRestore } from "#api/kubernetes/restored.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { podContainers } from "#api/pod-layout.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
-import { isIgnoredAfterRestore } from "#api/restored.ts";
-import { unfinishedRuns } from "#api/runs.ts";
-import { capacityOf } from "#api/runtimes.ts";
+import { unfinishedRuns } from "#api/runs/spec.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
+import { inputBytesOf } from "#api/workspaces/disk-space.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import type { Client } from "#kube/resource.ts";

@@ -2,7 +2,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { group, labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
-import { capacityOf } from "#api/runtimes.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
 import { reservationOf } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { jsonEqual } from "#util/json.ts";

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { PersistentWorkspace, PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { decide } from "./decide.ts";
 import { Ledger } from "./ledger.ts";
 import { defaultPlugins } from "./plugins.ts";

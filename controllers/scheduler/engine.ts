@@ -1,6 +1,6 @@
-import { requiredAgentVersion } from "#api/agent-version.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { requiredAgentVersion } from "#api/runtimes/agent-version.ts";
 import { jsonEqual } from "#util/json.ts";
 import { Bookings } from "./bookings.ts";
 import { Claims, claimMs } from "./claims.ts";

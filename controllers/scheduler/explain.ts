@@ -1,5 +1,5 @@
-import { type Amounts, formatAmounts } from "#api/quantity.ts";
-import type { WaitingReason } from "#api/reasons.ts";
+import { type Amounts, formatAmounts } from "#api/kubernetes/quantity.ts";
+import type { WaitingReason } from "#api/status/reasons.ts";
 import { withoutCohort } from "./filters/run-affinity.ts";
 import { withoutWorkspace } from "./filters/workspace.ts";
 import type { Refusal } from "./framework.ts";

@@ -1,4 +1,4 @@
-import type { WaitingReason } from "#api/reasons.ts";
+import type { WaitingReason } from "#api/status/reasons.ts";
 import type { Slot } from "./slot.ts";
 import type { Snapshot } from "./snapshot.ts";
 import type { Workload } from "./workload.ts";

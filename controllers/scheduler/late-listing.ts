@@ -1,6 +1,6 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { listedKeys } from "#api/references.ts";
 import { runtimes } from "#api/resources.ts";
+import { listedKeys } from "#api/runs/references.ts";
 import type { Informer } from "#kube/informer.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound, StatusError, TransportError } from "#kube/transport.ts";

@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
-import type { WaitingReason } from "#api/reasons.ts";
-import { requestsOf } from "#api/runs.ts";
+import { requestsOf } from "#api/runs/spec.ts";
+import type { WaitingReason } from "#api/status/reasons.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { runMachine } from "#machines/run/machine.ts";
 import { isDue } from "#machines/run/status.ts";

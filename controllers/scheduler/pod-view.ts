@@ -1,12 +1,12 @@
-import { agentVersionOf } from "#api/agent-version.ts";
-import type { PodSpace } from "#api/disk-space.ts";
+import { describeStore } from "#api/artifacts/store-location.ts";
+import { type Amounts, amountsOf } from "#api/kubernetes/quantity.ts";
 import { annotations, group, labels } from "#api/labels.ts";
-import { isReservedVolume, podContainers, podVolumes } from "#api/pod-layout.ts";
-import { identityOfPod, offeredIdentityKeys } from "#api/program-identity.ts";
-import { type Amounts, amountsOf } from "#api/quantity.ts";
-import { referenceKey } from "#api/references.ts";
-import { capacityOf } from "#api/runtimes.ts";
-import { describeStore } from "#api/store-location.ts";
+import { referenceKey } from "#api/runs/references.ts";
+import { agentVersionOf } from "#api/runtimes/agent-version.ts";
+import { isReservedVolume, podContainers, podVolumes } from "#api/runtimes/pod-layout.ts";
+import { identityOfPod, offeredIdentityKeys } from "#api/runtimes/program-identity.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
+import type { PodSpace } from "#api/workspaces/disk-space.ts";
 import {
   hasDiskPressure,
   hasEnded,

@@ -1,5 +1,5 @@
 import type { RunStatus } from "#api/kinds/run.ts";
-import type { WaitingReason } from "#api/reasons.ts";
+import type { WaitingReason } from "#api/status/reasons.ts";
 import { DueSet } from "./due-set.ts";
 import type { Waiting } from "./explain.ts";
 import { reportWaiting, type Written } from "./policies/waiting.ts";

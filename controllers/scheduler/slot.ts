@@ -1,4 +1,4 @@
-import type { Amounts } from "#api/quantity.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import type { PodView } from "./pod-view.ts";
 import { outranks, type Standing, type Workload } from "./workload.ts";
 

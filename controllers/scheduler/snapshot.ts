@@ -1,5 +1,5 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import type { Amounts } from "#api/quantity.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import type { Selector } from "./label-selector.ts";
 import type { Pool } from "./pool.ts";
 import type { Slot } from "./slot.ts";

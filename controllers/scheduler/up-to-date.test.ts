@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { agentVersions } from "#api/agent-version.ts";
 import type { RuntimeIdentity } from "#api/kinds/program-identity.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
+import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { podTemplate } from "#controllers/runtime-pool/pod-template.ts";
 import type { PodTemplateSpec } from "#kube/builtin.ts";
 import { featuresOfPod } from "./pod-view.ts";

@@ -1,7 +1,7 @@
-import { agentVersions } from "#api/agent-version.ts";
+import { describeStore } from "#api/artifacts/store-location.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
-import { listedKeys } from "#api/references.ts";
-import { describeStore } from "#api/store-location.ts";
+import { listedKeys } from "#api/runs/references.ts";
+import { agentVersions } from "#api/runtimes/agent-version.ts";
 
 /** How long a workspace waits for an up-to-date Pod. A quota or a full cluster may prevent such a Pod from ever starting. */
 export const maxUpdateWaitMs = 120_000;

@@ -1,10 +1,10 @@
-import { requiredAgentVersion } from "#api/agent-version.ts";
-import { downloadBytesOf } from "#api/disk-space.ts";
 import type { Run, RunAffinityTerm } from "#api/kinds/run.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { annotations, nodeTopology } from "#api/labels.ts";
-import type { Amounts } from "#api/quantity.ts";
-import { requiredKeys } from "#api/references.ts";
-import { modeOf, requestsOf } from "#api/runs.ts";
+import { requiredKeys } from "#api/runs/references.ts";
+import { modeOf, requestsOf } from "#api/runs/spec.ts";
+import { requiredAgentVersion } from "#api/runtimes/agent-version.ts";
+import { downloadBytesOf } from "#api/workspaces/disk-space.ts";
 import { parseTime } from "#util/time.ts";
 import { compileSelector, type Labels, type Selector } from "./label-selector.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import type { WaitingReason } from "#api/reasons.ts";
+import type { WaitingReason } from "#api/status/reasons.ts";
 import { makeView, makeWorkload, makeWorkspace } from "./testing/builders.ts";
 import { SmallWorld } from "./testing/small-world.ts";
 import { resolveWorkspace } from "./workspace.ts";

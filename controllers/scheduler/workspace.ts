@@ -1,6 +1,6 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import type { WaitingReason } from "#api/reasons.ts";
-import { holdsRuns, savedArchive } from "#api/workspace-save.ts";
+import type { WaitingReason } from "#api/status/reasons.ts";
+import { holdsRuns, savedArchive } from "#api/workspaces/save.ts";
 import { podKey } from "./pod-view.ts";
 import type { Slot } from "./slot.ts";
 import type { Workload } from "./workload.ts";

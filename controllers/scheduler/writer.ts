@@ -1,8 +1,8 @@
-import { agentVersions } from "#api/agent-version.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
-import { withKstatus, withoutReconciling } from "#api/kstatus.ts";
 import { runs } from "#api/resources.ts";
-import { withStatus } from "#api/status.ts";
+import { agentVersions } from "#api/runtimes/agent-version.ts";
+import { withKstatus, withoutReconciling } from "#api/status/kstatus.ts";
+import { withStatus } from "#api/status/with-status.ts";
 import type { Informer } from "#kube/informer.ts";
 import type { Client } from "#kube/resource.ts";
 import { isConflict, isNotFound, StatusError, TransportError } from "#kube/transport.ts";

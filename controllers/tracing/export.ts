@@ -2,7 +2,7 @@ import { type Context, ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetr
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-http";
 import { resourceFromAttributes } from "@opentelemetry/resources";
 import { BatchSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import type { Logger } from "#system/ports.ts";

@@ -1,12 +1,12 @@
-import { isBatchDone } from "#api/batches.ts";
-import { keepUntil } from "#api/keep-until.ts";
+import { isBatchDone } from "#api/batches/children.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { batches, runs, sessionSnapshots, workflowRuns } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { keepUntil } from "#api/workflows/keep-until.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";

@@ -2,7 +2,7 @@
 
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { isTrial } from "#api/trials.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";

@@ -1,8 +1,8 @@
 import { type WorkflowAction, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction } from "#api/kinds/workflow-run.ts";
-import { withKstatus } from "#api/kstatus.ts";
 import { workflowActions } from "#api/resources.ts";
-import { withStatus } from "#api/status.ts";
+import { withKstatus } from "#api/status/kstatus.ts";
+import { withStatus } from "#api/status/with-status.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent, type StatusEvent } from "#controllers/status-events.ts";
 import { orNothing } from "#kube/or-nothing.ts";

@@ -2,7 +2,7 @@ import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import { hasEnded as isFinalPhase } from "#api/workflow-phases.ts";
+import { hasEnded as isFinalPhase } from "#api/workflows/phases.ts";
 import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";

@@ -1,8 +1,8 @@
-import { creatorOf } from "#api/action-creator.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
 import { labelValue } from "#api/names.ts";
+import { creatorOf } from "#api/workflows/action-creator.ts";
 import { jsonEqual } from "#util/json.ts";
 
 /**

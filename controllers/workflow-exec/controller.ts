@@ -1,6 +1,6 @@
-import { type ExecRecord, execRecordOf, mergeExecs, recordedExecs } from "#api/exec-records.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { annotations, labels } from "#api/labels.ts";
+import { type ExecRecord, execRecordOf, mergeExecs, recordedExecs } from "#api/workflows/exec-records.ts";
 import { patchMetadata } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { type Controller, createController } from "#kube/controller.ts";

@@ -1,4 +1,4 @@
-import { hasArchiveFinalizer } from "#api/archive-state.ts";
+import { hasArchiveFinalizer } from "#api/archive/state.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Observers } from "#machines/lib/observe.ts";

@@ -1,12 +1,12 @@
 /** Recreates the objects of an archived run. Every step is idempotent, and the status of the top-level run is written last. */
 
-import { groupsAnnotation, inheritedGroups } from "#api/concurrency-groups.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { withKstatus } from "#api/kstatus.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { KubeObject, New } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { withKstatus } from "#api/status/kstatus.ts";
+import { groupsAnnotation, inheritedGroups } from "#api/workflows/concurrency-groups.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import type { ControllerDeps } from "#controllers/informers.ts";
 import { calledRunOf } from "#controllers/workflow-run/actions/kept-calls.ts";

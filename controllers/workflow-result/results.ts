@@ -3,8 +3,8 @@
 import type { LastRun, WorkflowStatus } from "#api/kinds/workflow.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import { isTrial } from "#api/trials.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { parseTime } from "#util/time.ts";
 

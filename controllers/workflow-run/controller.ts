@@ -1,10 +1,10 @@
-import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
 import { reopensRun } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { withKstatus } from "#api/kstatus.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { batches, persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
+import { withKstatus } from "#api/status/kstatus.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { protect } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { isDraining } from "#controllers/pods.ts";

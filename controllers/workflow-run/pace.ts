@@ -1,7 +1,7 @@
 /** Decides how soon a change causes a reconcile. The cost of a reconcile, and of its status write, grows with the size of the run. */
 import type { Run } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 
 /** A run with this many running jobs collects changes, so that many steps share one status write. */
 const wideJobs = 8;

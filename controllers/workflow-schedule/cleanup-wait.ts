@@ -1,5 +1,5 @@
-import { longestGracePeriod } from "#api/grace-period.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
+import { longestGracePeriod } from "#api/runs/grace-period.ts";
 import { cachedTemplates } from "#controllers/cached-templates.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { cleanupMs } from "#machines/work/cleanup.ts";

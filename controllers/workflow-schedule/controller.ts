@@ -1,12 +1,12 @@
-import { findCondition } from "#api/conditions.ts";
 import type { Workflow, WorkflowStatus } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { isIgnoredAfterRestore } from "#api/kubernetes/restored.ts";
 import { labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
-import { replacedAnnotation } from "#api/replaced-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { isIgnoredAfterRestore } from "#api/restored.ts";
-import { isTrial } from "#api/trials.ts";
+import { findCondition } from "#api/status/conditions.ts";
+import { replacedAnnotation } from "#api/workflows/replaced-run.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { isHeld } from "#controllers/archive/protection.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";

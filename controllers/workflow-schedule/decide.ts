@@ -1,14 +1,14 @@
 /** Decides what one `on.schedule` entry requires now. This module is pure. Times are in milliseconds since the epoch. */
 
-import { findCondition } from "#api/conditions.ts";
-import { scheduleSubmitter } from "#api/identity.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { scheduleSubmitter } from "#api/kubernetes/identity.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { labelValue } from "#api/names.ts";
-import { replacedAt } from "#api/replaced-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { findCondition } from "#api/status/conditions.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { replacedAt } from "#api/workflows/replaced-run.ts";
 import { parseTime } from "#util/time.ts";
 import { runTtl } from "#workflows/run-ttl.ts";
 import {

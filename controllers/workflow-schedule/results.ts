@@ -1,6 +1,6 @@
 /** Computes whether one `on.schedule` entry produces successes. This module is pure. Times are in milliseconds since the epoch. */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { resultsOf, withResults } from "#controllers/workflow-result/results.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";

@@ -1,8 +1,8 @@
-import { setCondition } from "#api/conditions.ts";
 import type { Action, ActionStatus, ObservedSchedule, Workflow, WorkflowStatus } from "#api/kinds/workflow.ts";
-import { withStalled } from "#api/kstatus.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { actions, workflows } from "#api/resources.ts";
+import { setCondition } from "#api/status/conditions.ts";
+import { withStalled } from "#api/status/kstatus.ts";
 import { cachedTemplates } from "#controllers/cached-templates.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { observeSchedules, scheduleEditTime } from "#controllers/workflow-schedule/observed.ts";

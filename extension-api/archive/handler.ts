@@ -8,8 +8,8 @@ import {
   archiveVersion,
   fromArchiveAnnotation,
   maxArchivePage,
-} from "#api/archive-api.ts";
-import { referenceReviewsPath } from "#api/archive-references.ts";
+} from "#api/archive/api.ts";
+import { referenceReviewsPath } from "#api/archive/references.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { compileJsonPath } from "#kube/json-path.ts";

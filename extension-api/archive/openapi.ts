@@ -1,4 +1,4 @@
-import { archivable, archivedResource, archiveGroup, archiveRoot, archiveVersion } from "#api/archive-api.ts";
+import { archivable, archivedResource, archiveGroup, archiveRoot, archiveVersion } from "#api/archive/api.ts";
 import { kinds } from "#api/crd/kinds.ts";
 import { structural } from "#api/crd/structural.ts";
 

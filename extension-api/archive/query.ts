@@ -1,5 +1,5 @@
-import { maxArchivePage } from "#api/archive-api.ts";
-import { type FieldRequirement, parseFieldSelector } from "#api/field-selector.ts";
+import { maxArchivePage } from "#api/archive/api.ts";
+import { type FieldRequirement, parseFieldSelector } from "#api/kubernetes/field-selector.ts";
 import type { ArchiveQuery } from "#archive/port.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { errorMessage } from "#util/error-message.ts";

@@ -1,6 +1,6 @@
 import type { Installation } from "#agent-link/port.ts";
-import { archivedResource, archiveGroup } from "#api/archive-api.ts";
-import { type ArchiveIdentity, archiveLease, identityRecordOf } from "#api/archive-identity.ts";
+import { archivedResource, archiveGroup } from "#api/archive/api.ts";
+import { type ArchiveIdentity, archiveLease, identityRecordOf } from "#api/archive/identity.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";

@@ -1,5 +1,5 @@
-import { maxReviewedEntries, type ReferenceReview } from "#api/archive-references.ts";
-import { lifetimeOf } from "#api/artifact-expiry.ts";
+import { maxReviewedEntries, type ReferenceReview } from "#api/archive/references.ts";
+import { lifetimeOf } from "#api/artifacts/expiry.ts";
 import type { Archive } from "#archive/port.ts";
 import { membersOf } from "#archive/record.ts";
 import { failure, StatusError } from "#kube/transport.ts";

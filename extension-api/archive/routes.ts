@@ -1,4 +1,4 @@
-import { archiveRoot } from "#api/archive-api.ts";
+import { archiveRoot } from "#api/archive/api.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import type { Clock } from "#system/ports.ts";

@@ -1,5 +1,5 @@
 /** The headers that may pass between a function and a caller that uses the Kubernetes API server. */
-import { locationHeader } from "#api/function-api.ts";
+import { locationHeader } from "#api/functions/api.ts";
 import type { ResponseHeaders } from "#serving/functions/forward-response.ts";
 import type { RequestHeaders } from "../server/request-header.ts";
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { aggregatedCallPath, functionMetricsPath } from "#api/function-api.ts";
+import { aggregatedCallPath, functionMetricsPath } from "#api/functions/api.ts";
 import { ExtensionServer, requestHeaders } from "#test/support/extension-server.ts";
 import { type FakeAgent, FunctionWorld, namespace } from "#test/support/function-world.ts";
 import { functionApi } from "./routes.ts";

@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { functionsRoot, functionsVersion } from "#api/function-api.ts";
+import { functionsRoot, functionsVersion } from "#api/functions/api.ts";
 import type { Requester } from "#kube/requester.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { AccessControl } from "#serving/access/access.ts";

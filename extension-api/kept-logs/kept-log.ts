@@ -1,7 +1,7 @@
 import { createGunzip } from "node:zlib";
-import { partBegunBy } from "#api/log-parts.ts";
-import { encodeRecord, linePrefix, maxLineBytes } from "#api/log-record.ts";
-import { RecordLine } from "#api/record-line.ts";
+import { partBegunBy } from "#api/logs/parts.ts";
+import { encodeRecord, linePrefix, maxLineBytes } from "#api/logs/record.ts";
+import { RecordLine } from "#api/logs/record-line.ts";
 import { asError } from "#kube/outcome.ts";
 import { through } from "#stores/streams.ts";
 import { timestamp } from "#util/time.ts";

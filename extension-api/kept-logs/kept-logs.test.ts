@@ -3,7 +3,7 @@ import { type Duplex, duplexPair } from "node:stream";
 import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import { labels } from "#api/labels.ts";
-import { encodeRecord } from "#api/log-record.ts";
+import { encodeRecord } from "#api/logs/record.ts";
 import { pods } from "#kube/builtin.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";

@@ -1,7 +1,7 @@
-import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
+import { describeStore } from "#api/artifacts/store-location.ts";
 import { labels } from "#api/labels.ts";
-import { firstPartHeader } from "#api/log-parts.ts";
-import { describeStore } from "#api/store-location.ts";
+import { firstPartHeader } from "#api/logs/parts.ts";
+import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { asError } from "#kube/outcome.ts";
 import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";

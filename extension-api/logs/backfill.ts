@@ -1,4 +1,4 @@
-import type { RecordLine } from "#api/record-line.ts";
+import type { RecordLine } from "#api/logs/record-line.ts";
 import type { Cancel, Clock } from "#system/ports.ts";
 import type { LogPosition, PodPosition } from "./cursor.ts";
 import { isInCopy, type LogSources, openCopy } from "./open-log.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { startCursor } from "#api/log-api.ts";
+import { startCursor } from "#api/logs/api.ts";
 import { decodeCursor, encodeCursor, podKey, runKey, start } from "./cursor.ts";
 
 test("a cursor decodes to its position, for any adapter position", () => {

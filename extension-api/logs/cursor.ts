@@ -1,6 +1,6 @@
-import { type LogGroup, startCursor } from "#api/log-api.ts";
-import type { LogStream } from "#api/log-record.ts";
-import { nothingDelivered, type StreamEnds } from "#api/log-repeats.ts";
+import { type LogGroup, startCursor } from "#api/logs/api.ts";
+import type { LogStream } from "#api/logs/record.ts";
+import { nothingDelivered, type StreamEnds } from "#api/logs/repeats.ts";
 import { hash8 } from "#util/hash.ts";
 import { badRequest, expired } from "./errors.ts";
 import type { Position } from "./ports.ts";

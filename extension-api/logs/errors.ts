@@ -1,5 +1,5 @@
-import { causes } from "#api/causes.ts";
 import type { ApiStatus } from "#api/meta.ts";
+import { causes } from "#api/status/causes.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { LogUnavailableError, PodGoneError, PodLogUnreadableError, PositionLostError, TooSlowError } from "./ports.ts";

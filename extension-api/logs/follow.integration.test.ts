@@ -1,7 +1,7 @@
 import { setImmediate as turn } from "node:timers/promises";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { LogItem } from "#api/log-api.ts";
+import type { LogItem } from "#api/logs/api.ts";
 import { type Followed, LogWorld, worldKinds } from "#test/support/log-world.ts";
 
 describe.each(worldKinds)("with logs in a %s", (kind) => {

@@ -1,4 +1,4 @@
-import type { LogRecord } from "#api/log-record.ts";
+import type { LogRecord } from "#api/logs/record.ts";
 
 type Numbered = Pick<LogRecord, "attempt" | "seq"> & { readonly count?: number };
 

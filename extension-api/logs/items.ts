@@ -1,4 +1,4 @@
-import type { LogItem } from "#api/log-api.ts";
+import type { LogItem } from "#api/logs/api.ts";
 
 /**
  * An outgoing item, as JSON without the braces. For a record, this is a slice of the line that the agent printed, which avoids

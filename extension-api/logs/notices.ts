@@ -1,5 +1,5 @@
 /** The `system` items that replace output that no longer exists. */
-import type { LogItem } from "#api/log-api.ts";
+import type { LogItem } from "#api/logs/api.ts";
 import { timestamp } from "#util/time.ts";
 import type { AgentLog } from "./ports.ts";
 import type { Segment } from "./segments.ts";

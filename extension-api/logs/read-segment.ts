@@ -1,5 +1,5 @@
-import { afterEnds, beforeBegin, beginOf, endsWith, nothingDelivered, type StreamEnds } from "#api/log-repeats.ts";
-import { RecordLine } from "#api/record-line.ts";
+import { RecordLine } from "#api/logs/record-line.ts";
+import { afterEnds, beforeBegin, beginOf, endsWith, nothingDelivered, type StreamEnds } from "#api/logs/repeats.ts";
 import { type LogPosition, type PodPosition, podKey } from "./cursor.ts";
 import type { AgentLog, LogLine } from "./ports.ts";
 import { positionIn, type Segment } from "./segments.ts";

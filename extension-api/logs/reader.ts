@@ -1,6 +1,6 @@
-import { causes } from "#api/causes.ts";
-import type { LogItem } from "#api/log-api.ts";
-import type { RecordLine } from "#api/record-line.ts";
+import type { LogItem } from "#api/logs/api.ts";
+import type { RecordLine } from "#api/logs/record-line.ts";
+import { causes } from "#api/status/causes.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { Cancel, Clock } from "#system/ports.ts";
 import { parseTime, timestamp } from "#util/time.ts";

@@ -1,4 +1,4 @@
-import { type LogItem, logPath, logsRoot, logsVersion } from "#api/log-api.ts";
+import { type LogItem, logPath, logsRoot, logsVersion } from "#api/logs/api.ts";
 import type { ApiHandler } from "#kube/in-process-transport.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { groups } from "../groups.ts";

@@ -1,5 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { parseTime } from "#util/time.ts";
 import { type LogPosition, podKey } from "./cursor.ts";
 

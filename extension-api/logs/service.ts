@@ -1,4 +1,4 @@
-import type { LogItem, LogSnapshot } from "#api/log-api.ts";
+import type { LogItem, LogSnapshot } from "#api/logs/api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import { cursorParts, decodeCursor, encodeCursor, type LogPosition } from "./cursor.ts";

@@ -1,9 +1,9 @@
 /** Records that share an agent's log line are read individually, and reading can resume from each of them. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { groupedStreamType, type LogItem } from "#api/log-api.ts";
-import { encodeRecords } from "#api/log-lines.ts";
-import { encodeMessage, type LogRecord } from "#api/log-record.ts";
+import { groupedStreamType, type LogItem } from "#api/logs/api.ts";
+import { encodeRecords } from "#api/logs/lines.ts";
+import { encodeMessage, type LogRecord } from "#api/logs/record.ts";
 import { LogWorld, namespace, worldKinds } from "#test/support/log-world.ts";
 import { timestamp } from "#util/time.ts";
 import { parseLogQuery } from "./query.ts";

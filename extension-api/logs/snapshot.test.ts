@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { LogItem } from "#api/log-api.ts";
+import type { LogItem } from "#api/logs/api.ts";
 import type { StatusError } from "#kube/transport.ts";
 import { LogWorld, worldKinds } from "#test/support/log-world.ts";
 

@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { expect, test } from "vitest";
-import { recordOpening } from "#api/log-record.ts";
+import { recordOpening } from "#api/logs/record.ts";
 import { History } from "./history.ts";
 import { StoredLines } from "./stored-lines.ts";
 

@@ -1,8 +1,8 @@
 import { Writable } from "node:stream";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { LogItem } from "#api/log-api.ts";
-import { recordBytes } from "#api/log-record.ts";
+import type { LogItem } from "#api/logs/api.ts";
+import { recordBytes } from "#api/logs/record.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { RunLog } from "#runtime/logs/run-log.ts";
 import { createStreamSink } from "#runtime/logs/stream-sink.ts";

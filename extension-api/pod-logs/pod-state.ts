@@ -1,4 +1,4 @@
-import { podContainers } from "#api/pod-layout.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";

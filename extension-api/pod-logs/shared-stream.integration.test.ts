@@ -1,6 +1,6 @@
 import { queryObjects } from "node:v8";
 import { expect, test } from "vitest";
-import type { LogItem } from "#api/log-api.ts";
+import type { LogItem } from "#api/logs/api.ts";
 import { type Followed, LogWorld } from "#test/support/log-world.ts";
 import { timestamp } from "#util/time.ts";
 import { LiveLog } from "./live.ts";

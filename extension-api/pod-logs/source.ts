@@ -1,4 +1,4 @@
-import { podContainers } from "#api/pod-layout.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { StatusError, type Transport } from "#kube/transport.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { collectAfter } from "#util/garbage-collection.ts";

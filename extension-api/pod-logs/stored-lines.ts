@@ -1,4 +1,4 @@
-import { recordOpening } from "#api/log-record.ts";
+import { recordOpening } from "#api/logs/record.ts";
 import type { LogLine } from "../logs/ports.ts";
 import { positionOf, type StoredAt } from "./position.ts";
 

@@ -1,13 +1,13 @@
-import { agentVersions } from "#api/agent-version.ts";
-import { hasFinishedItems, noStore, readLedger } from "#api/batch-ledger.ts";
-import { completionsOf, isBatchDone, listedSpec } from "#api/batches.ts";
-import { checkSchema } from "#api/check-schema.ts";
+import { describeStore } from "#api/artifacts/store-location.ts";
+import { noAgentReason } from "#api/artifacts/upload-api.ts";
+import { completionsOf, isBatchDone, listedSpec } from "#api/batches/children.ts";
+import { hasFinishedItems, noStore, readLedger } from "#api/batches/ledger.ts";
+import { agentResultsPath, type ResultsRequest } from "#api/batches/results-api.ts";
 import { type ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches, runtimes } from "#api/resources.ts";
-import { agentResultsPath, type ResultsRequest } from "#api/results-api.ts";
-import { describeStore } from "#api/store-location.ts";
-import { noAgentReason } from "#api/upload-api.ts";
+import { agentVersions } from "#api/runtimes/agent-version.ts";
+import { checkSchema } from "#api/schema/check.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { askStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
 

@@ -1,4 +1,4 @@
-import { resultsPath } from "#api/results-api.ts";
+import { resultsPath } from "#api/batches/results-api.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import type { Api } from "../server/https-server.ts";
 import type { StoreAgentDeps } from "../store-agents.ts";

@@ -2,7 +2,7 @@ import type { ClientRequest } from "node:http";
 import { Agent, get } from "node:https";
 import { connect } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type LogItem, logPath } from "#api/log-api.ts";
+import { type LogItem, logPath } from "#api/logs/api.ts";
 import { type Certificate, makeCertificate } from "#kube/testing/certificates.ts";
 import { ExtensionServer, frontProxy, frontProxyCa, requestHeaders } from "#test/support/extension-server.ts";
 import { LogWorld, namespace } from "#test/support/log-world.ts";

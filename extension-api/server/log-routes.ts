@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { logsRoot, logsVersion, streamType } from "#api/log-api.ts";
+import { logsRoot, logsVersion, streamType } from "#api/logs/api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { Clock, Logger } from "#system/ports.ts";
 import { groups } from "../groups.ts";

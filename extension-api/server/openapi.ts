@@ -1,5 +1,5 @@
 import { LogItem, LogSnapshot } from "#api/gateway/logs.ts";
-import { logsGroup, logsRoot, logsVersion, streamType } from "#api/log-api.ts";
+import { logsGroup, logsRoot, logsVersion, streamType } from "#api/logs/api.ts";
 import { archiveOpenApi, archiveOpenApiKey } from "../archive/openapi.ts";
 import { defaultTailLines, maxTailLines } from "../logs/query.ts";
 

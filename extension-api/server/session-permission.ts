@@ -1,4 +1,4 @@
-import { sessionsGroup, sessionsVersion } from "#api/session-api.ts";
+import { sessionsGroup, sessionsVersion } from "#api/sessions/api.ts";
 import { reviewAccess } from "#kube/access-review.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import type { Caller } from "./identity.ts";

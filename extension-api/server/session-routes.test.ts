@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import { SessionRelay } from "#agent-link/session-relay.ts";
 import { runs } from "#api/resources.ts";
-import { sessionPath, sessionProtocol, sessionsRoot } from "#api/session-api.ts";
+import { sessionPath, sessionProtocol, sessionsRoot } from "#api/sessions/api.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { serveServices } from "#runtime/agent/services/service-port.ts";
 import { SessionStage } from "#runtime/testing/session-stage.ts";

@@ -1,6 +1,6 @@
 import { issuePortUrl, type PortUrlDeps } from "#agent-link/port-urls.ts";
 import type { SessionRelay } from "#agent-link/session-relay.ts";
-import { sessionsRoot, sessionsVersion } from "#api/session-api.ts";
+import { sessionsRoot, sessionsVersion } from "#api/sessions/api.ts";
 import { routeUpgrades, takeOver } from "#process/route-upgrades.ts";
 import { groups } from "../groups.ts";
 import type { Api } from "./https-server.ts";

@@ -5,8 +5,8 @@
 import { createServer, type Server } from "node:http";
 import { get } from "node:https";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { logPath } from "#api/log-api.ts";
-import { encodeRecord } from "#api/log-record.ts";
+import { logPath } from "#api/logs/api.ts";
+import { encodeRecord } from "#api/logs/record.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";

@@ -1,9 +1,9 @@
-import { agentVersions } from "#api/agent-version.ts";
-import { checkSchema } from "#api/check-schema.ts";
+import { describeStore } from "#api/artifacts/store-location.ts";
+import { agentUploadPath, UploadRequest, type UploadResponse } from "#api/artifacts/upload-api.ts";
 import { runtimes } from "#api/resources.ts";
-import { maxInlineArchiveBytes } from "#api/source.ts";
-import { describeStore } from "#api/store-location.ts";
-import { agentUploadPath, UploadRequest, type UploadResponse } from "#api/upload-api.ts";
+import { agentVersions } from "#api/runtimes/agent-version.ts";
+import { checkSchema } from "#api/schema/check.ts";
+import { maxInlineArchiveBytes } from "#api/sources/folder.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { askStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
 

@@ -1,4 +1,4 @@
-import { maxUploadRequestBytes, uploadsRoot, uploadsVersion } from "#api/upload-api.ts";
+import { maxUploadRequestBytes, uploadsRoot, uploadsVersion } from "#api/artifacts/upload-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import { jsonProblem, parseJson } from "#util/json.ts";

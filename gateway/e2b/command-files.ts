@@ -3,7 +3,7 @@
  * sandbox's own code. Paths are passed as arguments, and never become part of a script.
  */
 import { posix } from "node:path";
-import type { SessionFile } from "#api/session-api.ts";
+import type { SessionFile } from "#api/sessions/api.ts";
 import { OperationFailedError } from "#sdk/sessions/errors.ts";
 import { timestamp } from "#util/time.ts";
 import type { SandboxSession } from "./connections.ts";

@@ -1,6 +1,6 @@
 /** The server side of the Connect protocol with JSON (https://connectrpc.com/docs/protocol), which envd speaks. */
 import type { TSchema } from "@sinclair/typebox";
-import type { Infer } from "#api/contract.ts";
+import type { Infer } from "#api/schema/contract.ts";
 import type { StatusError } from "#kube/transport.ts";
 import { httpError, unsupported } from "./errors.ts";
 import { type Exchange, maxJsonBytes, parseJson, tooLarge } from "./exchange.ts";

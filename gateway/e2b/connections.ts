@@ -5,7 +5,7 @@ import type { Socket } from "node:net";
 import { WebSocket } from "ws";
 import type { AgentLink } from "#agent-link/port.ts";
 import { sessionAgent } from "#agent-link/session-agent.ts";
-import { maxSessionMessageBytes, type SessionOperation, sessionProtocol } from "#api/session-api.ts";
+import { maxSessionMessageBytes, type SessionOperation, sessionProtocol } from "#api/sessions/api.ts";
 import { type MessageSocket, TransportError } from "#kube/transport.ts";
 import { messageSocket } from "#kube/web-socket.ts";
 import { SessionConnection } from "#sdk/sessions/connection.ts";

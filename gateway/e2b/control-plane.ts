@@ -2,8 +2,8 @@
 import type { KeyObject } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { Type } from "@sinclair/typebox";
-import { Closed } from "#api/contract.ts";
 import { runs, runtimes } from "#api/resources.ts";
+import { Closed } from "#api/schema/contract.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Requester } from "#kube/requester.ts";
 import { isAlreadyExists, isNotFound } from "#kube/transport.ts";

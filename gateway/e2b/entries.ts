@@ -1,6 +1,6 @@
 /** Describes files as envd does. */
 import { posix } from "node:path";
-import type { SessionFile } from "#api/session-api.ts";
+import type { SessionFile } from "#api/sessions/api.ts";
 import { hasFailed, httpError } from "./errors.ts";
 import { homeDirectory } from "./sandbox.ts";
 import type { SandboxFiles } from "./sandbox-call.ts";

@@ -3,7 +3,7 @@
  * starts. A Secret is not an option, because a running Pod cannot mount a new Secret.
  */
 import type { KeyObject } from "node:crypto";
-import { isReservedVariable, variableName } from "#api/environment.ts";
+import { isReservedVariable, variableName } from "#api/runs/environment.ts";
 import { decrypt, encrypt } from "./encryption.ts";
 import { httpError } from "./errors.ts";
 

@@ -1,5 +1,5 @@
 /** The errors of the E2B-compatible API. Each is a StatusError, whose HTTP status code determines the SDK's error class. */
-import type { SessionFailure } from "#api/session-api.ts";
+import type { SessionFailure } from "#api/sessions/api.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { OperationFailedError, SessionEndedError } from "#sdk/sessions/errors.ts";

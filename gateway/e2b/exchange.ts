@@ -3,8 +3,8 @@
 import { once } from "node:events";
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import type { TSchema } from "@sinclair/typebox";
-import { checkSchema } from "#api/check-schema.ts";
-import type { Infer } from "#api/contract.ts";
+import { checkSchema } from "#api/schema/check.ts";
+import type { Infer } from "#api/schema/contract.ts";
 import type { BodyShare, ByteBudget } from "#process/byte-budget.ts";
 import type { Clock } from "#system/ports.ts";
 import { isObject, jsonProblem, parseJson as parseJsonText } from "#util/json.ts";

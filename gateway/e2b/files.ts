@@ -1,5 +1,5 @@
 /** The files of a sandbox. The session handles the home directory, and commands handle everything else. */
-import { type SessionFile, sessionChunkBytes } from "#api/session-api.ts";
+import { type SessionFile, sessionChunkBytes } from "#api/sessions/api.ts";
 import type { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
 import { commandFiles } from "./command-files.ts";
 import type { SandboxSession } from "./connections.ts";

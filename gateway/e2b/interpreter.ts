@@ -1,7 +1,7 @@
 /** The HTTP API of E2B's code interpreter, on the interpreters of a session. */
 
 import { Type } from "@sinclair/typebox";
-import type { SessionOperation } from "#api/session-api.ts";
+import type { SessionOperation } from "#api/sessions/api.ts";
 import type { CodeContext, CodeEvent, CodeLanguage } from "#api/sessions/code.ts";
 import { OperationFailedError } from "#sdk/sessions/errors.ts";
 import type { RemoteOperation } from "#sdk/sessions/remote-operation.ts";

@@ -1,7 +1,7 @@
 /** Resumes sandboxes and extends their timeouts, for `connect()` and for automatic resume. */
 
 import { runs } from "#api/resources.ts";
-import { deadlineOf, timeoutOf } from "#api/runs.ts";
+import { deadlineOf, timeoutOf } from "#api/runs/spec.ts";
 import { isConflict } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { SessionEndedError } from "#sdk/sessions/errors.ts";

@@ -1,7 +1,7 @@
 /** Filters, orders and pages a list of sandboxes. */
 import { Type } from "@sinclair/typebox";
-import { Closed } from "#api/contract.ts";
-import { Enum } from "#api/schema.ts";
+import { Closed } from "#api/schema/contract.ts";
+import { Enum } from "#api/schema/kind.ts";
 import { httpError } from "./errors.ts";
 import { validate } from "./exchange.ts";
 import { type Sandbox, stateOf } from "./sandbox.ts";

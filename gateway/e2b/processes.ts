@@ -1,10 +1,10 @@
 /** envd's process service. Each process is a background command of the session, which the SDKs identify by its process ID. */
 
 import { Type } from "@sinclair/typebox";
-import type { Infer } from "#api/contract.ts";
-import { podPaths } from "#api/pod-layout.ts";
-import { Enum } from "#api/schema.ts";
-import type { SessionOperation, SessionResult } from "#api/session-api.ts";
+import { podPaths } from "#api/runtimes/pod-layout.ts";
+import type { Infer } from "#api/schema/contract.ts";
+import { Enum } from "#api/schema/kind.ts";
+import type { SessionOperation, SessionResult } from "#api/sessions/api.ts";
 import type { ProcessInfo } from "#api/sessions/processes.ts";
 import type { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
 import { helperIdPrefix } from "./command-files.ts";

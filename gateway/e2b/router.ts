@@ -1,9 +1,9 @@
 /** Decides whether a request is for the control plane, a sandbox or a port, and authorizes it. */
 import { createSecretKey, type KeyObject } from "node:crypto";
 import type { AgentLink } from "#agent-link/port.ts";
-import { decodeE2bKey, noE2bDomain } from "#api/e2b.ts";
+import { decodeE2bKey, noE2bDomain } from "#api/gateway/e2b.ts";
 import { runs } from "#api/resources.ts";
-import { maxPort } from "#api/session-ports.ts";
+import { maxPort } from "#api/sessions/port-protocol.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Requester } from "#kube/requester.ts";
 import type { Client } from "#kube/resource.ts";

@@ -1,6 +1,6 @@
 /** What the handlers of requests to a sandbox share. */
 import { posix } from "node:path";
-import type { SessionFile } from "#api/session-api.ts";
+import type { SessionFile } from "#api/sessions/api.ts";
 import type { Clock, Random } from "#system/ports.ts";
 import type { SandboxSession } from "./connections.ts";
 import type { Exchange } from "./exchange.ts";

@@ -1,14 +1,14 @@
 /** How a sandbox is stored as the Run of a session. The name of the Run is the sandbox's ID. */
 
 import { Type } from "@sinclair/typebox";
-import { checkSchema } from "#api/check-schema.ts";
-import { Closed, type Infer } from "#api/contract.ts";
-import { maxE2bNamespaceLength } from "#api/e2b.ts";
+import { maxE2bNamespaceLength } from "#api/gateway/e2b.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
-import { shouldPause } from "#api/pausing.ts";
-import { deadlineOf, isTerminal } from "#api/runs.ts";
-import { MapOf, patterns } from "#api/schema.ts";
+import { deadlineOf, isTerminal } from "#api/runs/spec.ts";
+import { checkSchema } from "#api/schema/check.ts";
+import { Closed, type Infer } from "#api/schema/contract.ts";
+import { MapOf, patterns } from "#api/schema/kind.ts";
+import { shouldPause } from "#api/sessions/pausing.ts";
 import { sessionRun } from "#sdk/sessions/open.ts";
 import { parseJson } from "#util/json.ts";
 import { timestamp } from "#util/time.ts";

@@ -1,7 +1,7 @@
 /** The methods of envd's filesystem service that watch a directory, either as a stream or by polling. */
 import { posix } from "node:path";
 import { Type } from "@sinclair/typebox";
-import type { Infer } from "#api/contract.ts";
+import type { Infer } from "#api/schema/contract.ts";
 import type { FileEvent } from "#api/sessions/files.ts";
 import type { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
 import { commandWatch } from "./command-watches.ts";

@@ -1,12 +1,12 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply } from "fastify";
-import { findCondition } from "#api/conditions.ts";
-import { Flag, Resource } from "#api/contract.ts";
 import { DeployRequest, RollbackRequest, ScaleRequest } from "#api/gateway/functions.ts";
 import { WaitQuery } from "#api/gateway/tasks.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { functions } from "#api/resources.ts";
+import { Flag, Resource } from "#api/schema/contract.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { listAll } from "#kube/client.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";

@@ -1,6 +1,6 @@
 /** Decides whether a request may reach the port that its host name refers to. */
 import { addressOf, grantOf, type PortGrant, type PortSite } from "#agent-link/port-urls.ts";
-import { portTokenParameter } from "#api/session-ports.ts";
+import { portTokenParameter } from "#api/sessions/port-protocol.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { cookiesOf, type Headers, portCookie, splitToken } from "./headers.ts";
 

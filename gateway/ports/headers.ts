@@ -1,6 +1,6 @@
 /** What the gateway removes from and adds to the requests and responses of a server in a session. */
-import { failureHeader } from "#api/gateway-api.ts";
-import { portTokenParameter } from "#api/session-ports.ts";
+import { failureHeader } from "#api/gateway/api.ts";
+import { portTokenParameter } from "#api/sessions/port-protocol.ts";
 
 export type Headers = Readonly<Record<string, string | string[] | undefined>>;
 

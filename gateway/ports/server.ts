@@ -5,7 +5,7 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { addressOf, type PortSite } from "#agent-link/port-urls.ts";
-import { failureHeader } from "#api/gateway-api.ts";
+import { failureHeader } from "#api/gateway/api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import type { HttpServer } from "#process/http-server.ts";

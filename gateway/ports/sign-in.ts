@@ -1,6 +1,6 @@
 /** The response to a browser that opens a port URL: it moves the token from the address into a cookie. */
 import { hash } from "node:crypto";
-import { portTokenParameter } from "#api/session-ports.ts";
+import { portTokenParameter } from "#api/sessions/port-protocol.ts";
 import type { Authorized } from "./authorize.ts";
 import { type Headers, portCookie } from "./headers.ts";
 

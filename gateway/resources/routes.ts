@@ -5,13 +5,13 @@
 
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { archivedResource, archivedWorkflowRuns } from "#api/archive-api.ts";
-import { Closed, Count, Flag, PassedOn } from "#api/contract.ts";
+import { archivedResource, archivedWorkflowRuns } from "#api/archive/api.ts";
+import { resultsPath } from "#api/batches/results-api.ts";
 import { ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import { type KindRecord, kindRecords, type Verb } from "#api/kind-records.ts";
 import { batches } from "#api/resources.ts";
-import { resultsPath } from "#api/results-api.ts";
-import { Enum } from "#api/schema.ts";
+import { Closed, Count, Flag, PassedOn } from "#api/schema/contract.ts";
+import { Enum } from "#api/schema/kind.ts";
 import { withArchive } from "#kube/archive-client.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { addRoute, type Route } from "#process/routes.ts";

@@ -1,6 +1,6 @@
 import type { FastifyInstance } from "fastify";
 import type { SessionRelay } from "#agent-link/session-relay.ts";
-import { sessionProtocol } from "#api/session-api.ts";
+import { sessionProtocol } from "#api/sessions/api.ts";
 import { ClientMessage, ServerMessage } from "#api/sessions/messages.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { takeOver } from "#process/route-upgrades.ts";

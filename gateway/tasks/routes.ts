@@ -1,10 +1,10 @@
 import { Readable } from "node:stream";
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { Closed, Text } from "#api/contract.ts";
 import { IdempotencyHeaders, RunRequest, Task, WaitQuery } from "#api/gateway/tasks.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { Closed, Text } from "#api/schema/contract.ts";
 import { withArchive } from "#kube/archive-client.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";

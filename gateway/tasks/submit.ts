@@ -1,8 +1,8 @@
+import { nameForKey } from "#api/gateway/api.ts";
 import type { RunRequest } from "#api/gateway/tasks.ts";
-import { nameForKey } from "#api/gateway-api.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { modeOf } from "#api/runs.ts";
+import { modeOf } from "#api/runs/spec.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { createOnce } from "#sdk/cluster/create-once.ts";
 import { metadataOf } from "#sdk/cluster/create-options.ts";

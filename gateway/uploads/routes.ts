@@ -1,5 +1,5 @@
 import type { FastifyInstance } from "fastify";
-import { UploadRequest, UploadResponse } from "#api/upload-api.ts";
+import { UploadRequest, UploadResponse } from "#api/artifacts/upload-api.ts";
 import { addRoute } from "#process/routes.ts";
 import { requestUpload } from "#sdk/source/upload.ts";
 import { tokenOf } from "#serving/access/access.ts";

@@ -1,7 +1,7 @@
 import { Type } from "@sinclair/typebox";
-import { Closed, type Infer, Text } from "#api/contract.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { Enum } from "#api/schema.ts";
+import { Closed, type Infer, Text } from "#api/schema/contract.ts";
+import { Enum } from "#api/schema/kind.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isAlreadyExists, isOverQuota, isTransient, StatusError } from "#kube/transport.ts";
 import type { Clock } from "#system/ports.ts";

@@ -1,7 +1,7 @@
 /** The route that the gateway and the receiver share. They differ in how they authenticate a delivery. */
 import { type TObject, Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
-import { LabelName, ObjectName } from "#api/schema.ts";
+import { LabelName, ObjectName } from "#api/schema/kind.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import { statusCodeOf } from "#process/buffering-server.ts";
 import { addRoute, type RequestOf } from "#process/routes.ts";

@@ -6,7 +6,7 @@ import type { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
 import { connect } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { sessionProtocol } from "#api/session-api.ts";
+import { sessionProtocol } from "#api/sessions/api.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { configMaps, leases, pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";

@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect as connectSocket, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { podPorts } from "#api/pod-layout.ts";
+import { podPorts } from "#api/runtimes/pod-layout.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { secureContextCache } from "#kube/secure-contexts.ts";
 import { sleep } from "#system/ports.ts";

@@ -4,15 +4,15 @@
  */
 import { createHmac, hash, timingSafeEqual } from "node:crypto";
 import type { PortUrl } from "#api/gateway/ports.ts";
-import { podPorts } from "#api/pod-layout.ts";
 import { runs } from "#api/resources.ts";
+import { podPorts } from "#api/runtimes/pod-layout.ts";
 import {
   defaultPortUrlSeconds,
   maxPort,
   maxPortUrlSeconds,
   portTokenParameter,
   reservedPortMessage,
-} from "#api/session-ports.ts";
+} from "#api/sessions/port-protocol.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { Clock } from "#system/ports.ts";

@@ -5,7 +5,7 @@ import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { RunStatus } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { sessionProtocol } from "#api/session-api.ts";
+import { sessionProtocol } from "#api/sessions/api.ts";
 import { serveServices } from "#runtime/agent/services/service-port.ts";
 import { SessionStage } from "#runtime/testing/session-stage.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";

@@ -4,8 +4,8 @@ import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:ht
 import type { Duplex } from "node:stream";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { sessionProtocol } from "#api/session-api.ts";
-import { portProtocol } from "#api/session-ports.ts";
+import { sessionProtocol } from "#api/sessions/api.ts";
+import { portProtocol } from "#api/sessions/port-protocol.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";

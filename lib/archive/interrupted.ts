@@ -2,9 +2,9 @@
  * How the archive shows Runs and Batches that a deletion has interrupted. The statecharts cannot provide this, because they wait for reports
  * from agents and child objects, which never arrive after a deletion.
  */
-import { isBatchDone } from "#api/batches.ts";
-import { withKstatus } from "#api/kstatus.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isBatchDone } from "#api/batches/children.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { withKstatus } from "#api/status/kstatus.ts";
 import { timestamp } from "#util/time.ts";
 import type { ArchiveRecord } from "./port.ts";
 

@@ -1,5 +1,5 @@
 /** The archive of finished WorkflowRuns. This file imports no database driver. */
-import type { ArchiveIdentity } from "#api/archive-identity.ts";
+import type { ArchiveIdentity } from "#api/archive/identity.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";

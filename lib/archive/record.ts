@@ -1,11 +1,11 @@
 /** Derives values from archive records. */
 
-import { lifetimeOf } from "#api/artifact-expiry.ts";
+import { lifetimeOf } from "#api/artifacts/expiry.ts";
 import { kindRecords } from "#api/kind-records.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { snapshotSources } from "#api/source-references.ts";
-import { isTrial } from "#api/trials.ts";
+import { snapshotSources } from "#api/sources/references.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { ownArtifacts } from "#stores/artifact-claims.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { ArchiveRecord } from "./port.ts";

@@ -2,7 +2,7 @@
 
 import { gunzipSync, gzipSync } from "node:zlib";
 import { type Dialect, Kysely, sql } from "kysely";
-import { type ArchiveIdentity, identityMismatch } from "#api/archive-identity.ts";
+import { type ArchiveIdentity, identityMismatch } from "#api/archive/identity.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";

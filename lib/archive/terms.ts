@@ -4,7 +4,7 @@
  * the number in `versionTerm` instead.
  */
 import { hash } from "node:crypto";
-import { type LabelRequirement, parseLabelRequirements } from "#api/label-selector.ts";
+import { type LabelRequirement, parseLabelRequirements } from "#api/kubernetes/label-selector.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { effectiveInputs, givenInputs } from "#workflows/run-inputs.ts";

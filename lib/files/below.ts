@@ -1,4 +1,4 @@
-import { maxNameBytes, maxPathBytes } from "#api/paths.ts";
+import { maxNameBytes, maxPathBytes } from "#api/validation/paths.ts";
 import { FilesError } from "#files/port.ts";
 
 /**

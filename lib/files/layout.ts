@@ -1,5 +1,5 @@
-import { reservedDirectory } from "#api/paths.ts";
-import { dedicatedPaths } from "#api/pod-layout.ts";
+import { dedicatedPaths } from "#api/runtimes/pod-layout.ts";
+import { reservedDirectory } from "#api/validation/paths.ts";
 import { sha256 } from "#util/hash.ts";
 
 /** Computes the paths of Run files on the workspace volume. This module creates no files. */

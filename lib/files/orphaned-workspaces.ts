@@ -1,5 +1,5 @@
 /** Finds and removes the workspace directories that other Pods left on a shared or persistent volume. */
-import { reservedDirectory } from "#api/paths.ts";
+import { reservedDirectory } from "#api/validation/paths.ts";
 import { isDirectoryName, type WorkspaceLayout } from "#files/layout.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 

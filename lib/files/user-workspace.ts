@@ -1,5 +1,5 @@
 /** In a dedicated Pod, `/workspace` is a directory of the workspace volume, and not the whole volume. */
-import { dedicatedPaths } from "#api/pod-layout.ts";
+import { dedicatedPaths } from "#api/runtimes/pod-layout.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 
 /** Makes directories of the volume available in `/workspace`, where programs and saved files from earlier releases expect them. */

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { tokenDirectory } from "#api/pod-layout.ts";
+import { tokenDirectory } from "#api/runtimes/pod-layout.ts";
 import type { HttpTransportOptions } from "#kube/http-transport.ts";
 
 /**

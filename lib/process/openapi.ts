@@ -2,7 +2,7 @@
 
 import { type TObject, type TSchema, Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
-import { Count, Model, Text } from "#api/contract.ts";
+import { Count, Model, Text } from "#api/schema/contract.ts";
 import { isObject, jsonEqual } from "#util/json.ts";
 import { addRoute, type Content, isBodyRequired, type Route } from "./routes.ts";
 

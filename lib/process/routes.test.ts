@@ -1,7 +1,7 @@
 import { Type } from "@sinclair/typebox";
 import Fastify from "fastify";
 import { expect, test } from "vitest";
-import { Closed, Count, Flag, Model, Text } from "#api/contract.ts";
+import { Closed, Count, Flag, Model, Text } from "#api/schema/contract.ts";
 import { StatusError } from "#kube/transport.ts";
 import { serveOpenApi } from "./openapi.ts";
 import { addRoute, type Route } from "./routes.ts";

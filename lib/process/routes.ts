@@ -2,8 +2,8 @@
 
 import type { TObject, TSchema } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteShorthandOptions } from "fastify";
-import { checkSchema, type Formats } from "#api/check-schema.ts";
-import type { Infer } from "#api/contract.ts";
+import { checkSchema, type Formats } from "#api/schema/check.ts";
+import type { Infer } from "#api/schema/contract.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { isDeeper, jsonProblem, maxJsonDepth, parseJson } from "#util/json.ts";
 

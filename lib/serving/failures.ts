@@ -1,5 +1,5 @@
 import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
-import { failureHeader } from "#api/gateway-api.ts";
+import { failureHeader } from "#api/gateway/api.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import type { Logger } from "#system/ports.ts";

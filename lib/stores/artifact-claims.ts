@@ -1,5 +1,5 @@
 /** Decides which stored artifacts may be removed while their runs still exist. */
-import { type ArtifactLifetime, artifactState, callerOf, jobArtifacts } from "#api/artifact-expiry.ts";
+import { type ArtifactLifetime, artifactState, callerOf, jobArtifacts } from "#api/artifacts/expiry.ts";
 import { type KindRecord, kindRecords } from "#api/kind-records.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";

@@ -2,10 +2,11 @@
  * The format of items that are files. Their contents are concatenated and cut into uploads, so that a small file needs no separate
  * request and a large file needs no large buffer. Each line of the list says where one file is.
  */
-import { inputPieceBytes, maxInputPieces } from "#api/batch-limits.ts";
-import { isJson } from "#api/item-text.ts";
-import { checkRelativePath } from "#api/paths.ts";
-import type { UploadRef } from "#api/upload-api.ts";
+
+import type { UploadRef } from "#api/artifacts/upload-api.ts";
+import { isJson } from "#api/batches/item-text.ts";
+import { inputPieceBytes, maxInputPieces } from "#api/batches/limits.ts";
+import { checkRelativePath } from "#api/validation/paths.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import { locateUpload } from "#stores/uploads.ts";
 

@@ -3,8 +3,8 @@
  * artifact is a segment: a line with its indexes, followed by one line for each result, in the order of the indexes. If the Batch
  * keeps files, a second artifact has the concatenated contents of the files that the segment's results list.
  */
-import { batchEntry } from "#api/batches.ts";
-import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
+import { batchEntry } from "#api/batches/children.ts";
+import { packIndexes, unpackIndexes } from "#api/batches/packed-indexes.ts";
 import type { ArtifactStore, ArtifactTarget } from "#stores/port.ts";
 import { type IndexSet, indexesOf, intersect, rangesOf, unite } from "#util/index-set.ts";
 

@@ -1,5 +1,5 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { checkArtifactName } from "#api/paths.ts";
+import { checkArtifactName } from "#api/validation/paths.ts";
 import { encodeOwner } from "#stores/owner.ts";
 import { ArtifactInvalidError, type ArtifactTarget, type LogTarget, type StoreOwner } from "#stores/port.ts";
 import { sha256 } from "#util/hash.ts";

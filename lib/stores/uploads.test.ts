@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
-import { uploadPartBytes } from "#api/upload-api.ts";
+import { uploadPartBytes } from "#api/artifacts/upload-api.ts";
 import { readAll } from "#files/bytes.ts";
 import { systemRandom as random } from "#system/adapters.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "./port.ts";

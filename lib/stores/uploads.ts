@@ -4,7 +4,7 @@
  * content.
  */
 import { createHash } from "node:crypto";
-import { type UploadRef, type UploadRequest, type UploadResponse, uploadPartBytes } from "#api/upload-api.ts";
+import { type UploadRef, type UploadRequest, type UploadResponse, uploadPartBytes } from "#api/artifacts/upload-api.ts";
 import { encodeOwner, readableMarkers } from "#stores/owner.ts";
 import {
   ArtifactInvalidError,

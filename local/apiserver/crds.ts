@@ -1,6 +1,6 @@
 import { customResourceDefinition } from "#api/crd/crd.ts";
 import { kinds } from "#api/crd/kinds.ts";
-import type { CelRule } from "#api/schema.ts";
+import type { CelRule } from "#api/schema/kind.ts";
 import type { CustomResourceDefinition } from "#apiserver/index.ts";
 import { statusRules } from "#machines/policies/status-rules.ts";
 

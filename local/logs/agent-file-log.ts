@@ -1,4 +1,4 @@
-import { linePrefix } from "#api/log-record.ts";
+import { linePrefix } from "#api/logs/record.ts";
 import type { AgentLog, LogBatch, Newest, Position } from "#extension-api/logs/ports.ts";
 import type { Cancel } from "#system/ports.ts";
 import { FileLog, type FileLogOptions } from "./line-file.ts";

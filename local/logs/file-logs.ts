@@ -1,4 +1,4 @@
-import { podContainers } from "#api/pod-layout.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { type AgentLogs, PodGoneError } from "#extension-api/logs/ports.ts";
 import { pods } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";

@@ -1,5 +1,5 @@
 import type { AgentLink } from "#agent-link/port.ts";
-import { logsRoot } from "#api/log-api.ts";
+import { logsRoot } from "#api/logs/api.ts";
 import type { Extensions } from "#apiserver/extensions.ts";
 import { keptLogs } from "#extension-api/kept-logs/kept-logs.ts";
 import { createLogRoute } from "#extension-api/logs/route.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { encodeRecord, linePrefix } from "#api/log-record.ts";
+import { encodeRecord, linePrefix } from "#api/logs/record.ts";
 import { timestamp } from "#util/time.ts";
 import { FileLog } from "./line-file.ts";
 import { systemLogFiles } from "./log-file.ts";

@@ -1,4 +1,4 @@
-import { RecordLine } from "#api/record-line.ts";
+import { RecordLine } from "#api/logs/record-line.ts";
 import { type LogBatch, type LogLine, type Position, PositionLostError } from "#extension-api/logs/ports.ts";
 import type { Cancel } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";

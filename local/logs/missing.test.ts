@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { encodeRecord } from "#api/log-record.ts";
+import { encodeRecord } from "#api/logs/record.ts";
 import { parseLogQuery } from "#extension-api/logs/query.ts";
 import { createLogService } from "#extension-api/logs/service.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { encodeRecord } from "#api/log-record.ts";
+import { encodeRecord } from "#api/logs/record.ts";
 import type { HttpAnswer } from "#apiserver/http/message.ts";
 import type { StoredObject } from "#apiserver/index.ts";
 import { FileLog, type LogFiles } from "#local/logs/line-file.ts";

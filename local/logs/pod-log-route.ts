@@ -1,4 +1,4 @@
-import { RecordLine } from "#api/record-line.ts";
+import { RecordLine } from "#api/logs/record-line.ts";
 import { badRequest } from "#apiserver/errors.ts";
 import type { PodLogRoute } from "#apiserver/http/front.ts";
 import type { StoredObject } from "#apiserver/index.ts";

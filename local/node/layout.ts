@@ -1,4 +1,4 @@
-import { podVolumes, type ReferenceKind, referencePaths } from "#api/pod-layout.ts";
+import { podVolumes, type ReferenceKind, referencePaths } from "#api/runtimes/pod-layout.ts";
 
 /** The paths that a local cluster uses below its state directory. This module creates no files. */
 export interface NodeLayout {

@@ -1,5 +1,5 @@
-import type { LogRecord } from "#api/log-record.ts";
-import { recordsOf } from "#api/record-line.ts";
+import type { LogRecord } from "#api/logs/record.ts";
+import { recordsOf } from "#api/logs/record-line.ts";
 import type { Cancel } from "#system/ports.ts";
 
 /** Appends to logs; the adapter is `file-lines.ts`. */

@@ -1,5 +1,5 @@
-import { isReservedVolume } from "#api/pod-layout.ts";
-import type { Reason } from "#api/reasons.ts";
+import { isReservedVolume } from "#api/runtimes/pod-layout.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import type { Container, EnvVar, Pod, Volume } from "#kube/builtin.ts";
 import type { NodeLayout } from "./layout.ts";
 import type { MountedReference } from "./pod-references.ts";

@@ -1,4 +1,4 @@
-import type { ReferenceKind } from "#api/pod-layout.ts";
+import type { ReferenceKind } from "#api/runtimes/pod-layout.ts";
 import type { ConfigMap, Secret } from "#kube/builtin.ts";
 
 /** A Secret or ConfigMap that a Pod mounts, and the local directory that represents the volume. */

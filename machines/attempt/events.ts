@@ -1,5 +1,5 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { RunFailureReason } from "#api/reasons.ts";
+import type { RunFailureReason } from "#api/status/reasons.ts";
 import type { AttemptOutcome } from "./outcome.ts";
 
 export interface Interruption {

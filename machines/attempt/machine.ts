@@ -1,6 +1,6 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import type { RunStatus } from "#api/kinds/run.ts";
-import { limitReasons } from "#api/limits.ts";
+import { limitReasons } from "#api/runs/limits.ts";
 import { parseTime } from "#util/time.ts";
 import { flatten } from "../lib/flatten.ts";
 import type { MachineTypes } from "../lib/meta.ts";

@@ -1,6 +1,6 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { RunFailureReason } from "#api/reasons.ts";
-import type { Retry } from "#api/runs.ts";
+import type { Retry } from "#api/runs/spec.ts";
+import type { RunFailureReason } from "#api/status/reasons.ts";
 import type { RunEvent } from "../run/machine.ts";
 
 type Outputs = Record<string, string>;

@@ -1,7 +1,7 @@
 /** The status updates of a Batch's transitions, as pure functions from the old fields to the new fields. */
 
 import type { BatchStatus } from "#api/kinds/batch.ts";
-import { finalRunFailures } from "#api/reasons.ts";
+import { finalRunFailures } from "#api/status/reasons.ts";
 import { timestamp } from "#util/time.ts";
 import { clip } from "../lib/text.ts";
 

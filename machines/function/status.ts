@@ -1,6 +1,6 @@
 /** The status updates of a Function's transitions, as pure functions from the old fields to the new fields. */
 
-import { replicaIndex } from "#api/functions.ts";
+import { replicaIndex } from "#api/functions/replicas.ts";
 import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
 import { timestamp } from "#util/time.ts";
 

@@ -1,6 +1,6 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import { type FormerInstance, JobStatus } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import type { StopRequest } from "../job/cancel.ts";
 import { newJob } from "../job/machine.ts";

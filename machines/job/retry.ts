@@ -1,7 +1,7 @@
 /** The status updates that repeat a failed attempt of a job. */
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import type { Reason } from "#api/reasons.ts";
-import { backoffAfter, defaultMaxBackoffMs } from "#api/runs.ts";
+import { backoffAfter, defaultMaxBackoffMs } from "#api/runs/spec.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { step } from "../lib/settle.ts";
 import { clip, firstLine } from "../lib/text.ts";

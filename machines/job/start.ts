@@ -1,8 +1,8 @@
 /** Decides when a job of any kind starts, is skipped or is retried. */
 
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { selectsFailure } from "#api/runs.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { selectsFailure } from "#api/runs/spec.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { write } from "../lib/write.ts";
 import type { CannotStartReason } from "../step/status.ts";
 import { firstFailure, wasInterrupted } from "../work/derive.ts";

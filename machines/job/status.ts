@@ -9,9 +9,9 @@ import {
   maxJobAttempts,
   type StepStatus,
 } from "#api/kinds/workflow-run.ts";
-import type { Reason } from "#api/reasons.ts";
-import type { FailureCause, RetryRules } from "#api/runs.ts";
-import { quotedStepName } from "#api/step-title.ts";
+import type { FailureCause, RetryRules } from "#api/runs/spec.ts";
+import type { Reason } from "#api/status/reasons.ts";
+import { quotedStepName } from "#api/workflows/step-title.ts";
 import { jsonEqual } from "#util/json.ts";
 import { timestamp } from "#util/time.ts";
 import { step } from "../lib/settle.ts";

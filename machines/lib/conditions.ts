@@ -1,5 +1,5 @@
-import { type ConditionState, findCondition, setCondition } from "#api/conditions.ts";
 import type { Condition } from "#api/meta.ts";
+import { type ConditionState, findCondition, setCondition } from "#api/status/conditions.ts";
 
 type WithConditions = { readonly conditions?: Condition[] };
 

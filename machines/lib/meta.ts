@@ -1,5 +1,5 @@
 import type { EventObject } from "xstate";
-import type { Reason } from "#api/reasons.ts";
+import type { Reason } from "#api/status/reasons.ts";
 
 /** The identities that can make transitions. Every transition must name at least one. */
 export const writers = ["scheduler", "agent", "controller", "user"] as const;

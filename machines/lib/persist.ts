@@ -1,5 +1,5 @@
 import type { AnyStateMachine, SnapshotFrom } from "xstate";
-import type { Static, TSchema } from "#api/schema.ts";
+import type { Static, TSchema } from "#api/schema/kind.ts";
 import { isObject } from "#util/json.ts";
 
 /**

@@ -1,5 +1,5 @@
-import { summarizeExit } from "#api/exit-message.ts";
-import { stepMessage } from "#api/workflow-summary.ts";
+import { summarizeExit } from "#api/logs/exit-message.ts";
+import { stepMessage } from "#api/workflows/summary.ts";
 
 export { clip } from "#util/text.ts";
 

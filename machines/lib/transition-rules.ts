@@ -1,4 +1,4 @@
-import type { CelRule } from "#api/schema.ts";
+import type { CelRule } from "#api/schema/kind.ts";
 import type { StatechartModel } from "./describe.ts";
 import type { TransitionTable } from "./transition-table.ts";
 import { type PhaseMap, transitionTable } from "./transition-table.ts";

@@ -1,7 +1,7 @@
-/** The events, guards and status updates that save and restore a workspace. See `api/workspace-save.ts` for the protocol. */
+/** The events, guards and status updates that save and restore a workspace. See `api/workspaces/save.ts` for the protocol. */
 
-import { findCondition } from "#api/conditions.ts";
 import type { WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { timestamp } from "#util/time.ts";
 import { withCondition } from "../lib/conditions.ts";
 import { clip } from "../lib/text.ts";

@@ -1,7 +1,8 @@
 /** The status updates of a PersistentWorkspace's transitions, as pure functions from the old fields to the new fields. */
-import { type ConditionState, findCondition } from "#api/conditions.ts";
+
 import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
-import type { Reason } from "#api/reasons.ts";
+import { type ConditionState, findCondition } from "#api/status/conditions.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { withCondition } from "../lib/conditions.ts";
 import { clip } from "../lib/text.ts";

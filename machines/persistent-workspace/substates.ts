@@ -1,5 +1,5 @@
 /** The states of a workspace's files within the phases Bound and Lost. */
-import { findCondition } from "#api/conditions.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { substates } from "../lib/substates.ts";
 import { write } from "../lib/write.ts";
 import { facts } from "../work/start.ts";

@@ -1,5 +1,5 @@
 /** Admission policies for the objects from which kruntimes reads an address, a certificate or a key. */
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import { annotations } from "#api/labels.ts";
 import { type AdmissionPolicy, isAgentOf, orEmpty, quoted, type ResourceRule } from "./admission-policy.ts";
 

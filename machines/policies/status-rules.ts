@@ -1,4 +1,4 @@
-import type { CelRule } from "#api/schema.ts";
+import type { CelRule } from "#api/schema/kind.ts";
 import { kindLifecycles } from "../index.ts";
 import { describe } from "../lib/describe.ts";
 import { transitionRule } from "../lib/transition-rules.ts";

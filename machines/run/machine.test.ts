@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { RunStatus } from "#api/kinds/run.ts";
-import type { Retry } from "#api/runs.ts";
+import type { Retry } from "#api/runs/spec.ts";
 import { step } from "../lib/settle.ts";
 import { type RunEvent, restoreRun, runMachine, runStatus } from "./machine.ts";
 

@@ -1,13 +1,13 @@
 /** The status updates of a Run's transitions, as pure functions from the old fields to the new fields. */
 
-import { removeCondition, setCondition } from "#api/conditions.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { RunUsage } from "#api/kinds/limits.ts";
 import type { RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import type { Condition } from "#api/meta.ts";
-import type { Reason, RunFailureReason, WaitingReason } from "#api/reasons.ts";
-import { backoffAfter, type Retry, withExcused } from "#api/runs.ts";
+import { backoffAfter, type Retry, withExcused } from "#api/runs/spec.ts";
+import { removeCondition, setCondition } from "#api/status/conditions.ts";
+import type { Reason, RunFailureReason, WaitingReason } from "#api/status/reasons.ts";
 import { formatDuration } from "#util/duration.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { clip } from "../lib/text.ts";

@@ -1,7 +1,7 @@
 import { type SnapshotFrom, setup } from "xstate";
 import { StepStatus } from "#api/kinds/workflow-run.ts";
-import type { Reason } from "#api/reasons.ts";
-import { defaultGateMessage } from "#api/workflow-phases.ts";
+import type { Reason } from "#api/status/reasons.ts";
+import { defaultGateMessage } from "#api/workflows/phases.ts";
 import { timestamp } from "#util/time.ts";
 import { withParent } from "../lib/flatten.ts";
 import type { StoredTypes } from "../lib/meta.ts";

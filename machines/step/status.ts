@@ -1,6 +1,6 @@
 /** The status updates of a step's transitions, as pure functions from the old fields to the new fields. */
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { type Reason, type RunFailureReason, runFailureReasons } from "#api/reasons.ts";
+import { type Reason, type RunFailureReason, runFailureReasons } from "#api/status/reasons.ts";
 import { timestamp } from "#util/time.ts";
 import { clip } from "../lib/text.ts";
 

@@ -2,7 +2,7 @@
  * Shared transitions for work that creates one child object and follows it until it ends, such as a step's Run or a job's
  * WorkflowRun.
  */
-import type { Reason } from "#api/reasons.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import { write } from "../lib/write.ts";
 import { hasNamesLeft } from "../step/status.ts";
 import type { Update, Why } from "./start.ts";

@@ -3,9 +3,9 @@
  * the parent's statechart, so a parent cannot contradict its members.
  */
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import type { Reason } from "#api/reasons.ts";
-import type { FailureCause } from "#api/runs.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import type { FailureCause } from "#api/runs/spec.ts";
+import type { Reason } from "#api/status/reasons.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 
 /** Whether a step or job is running, suspended or still stopping. */
 export function isActive(member: { readonly phase: StepStatus["phase"] | JobStatus["phase"] }): boolean {

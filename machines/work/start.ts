@@ -1,5 +1,5 @@
 /** The transitions that jobs and steps share: both wait until they are due, and may never start. */
-import type { Reason } from "#api/reasons.ts";
+import type { Reason } from "#api/status/reasons.ts";
 import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step/status.ts";
 

@@ -1,5 +1,5 @@
 /** The rule that no job may be reopened with an artifact that the sweep is allowed to remove. */
-import { type ArtifactState, describeLoss } from "#api/artifact-expiry.ts";
+import { type ArtifactState, describeLoss } from "#api/artifacts/expiry.ts";
 
 /** A stored artifact that the next attempt would take from the work that it keeps. */
 export interface ReusedArtifact {

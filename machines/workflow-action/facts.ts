@@ -1,8 +1,8 @@
 /** The facts from which the WorkflowAction statechart decides, and the messages with which it explains a rejection. */
 
-import type { Cause } from "#api/causes.ts";
 import { reopensRun, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { Cause } from "#api/status/causes.ts";
 import type { ReusedArtifacts } from "./expired-artifacts.ts";
 import type { NeededArtifacts } from "./needed-artifacts.ts";
 import type { PartialJobs } from "./partial-jobs.ts";

@@ -1,9 +1,9 @@
 import { setup } from "xstate";
-import type { Cause } from "#api/causes.ts";
-import { setCondition } from "#api/conditions.ts";
 import { reopensRun, WorkflowActionStatus, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
-import type { Reason } from "#api/reasons.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import type { Cause } from "#api/status/causes.ts";
+import { setCondition } from "#api/status/conditions.ts";
+import type { Reason } from "#api/status/reasons.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { timestamp } from "#util/time.ts";
 import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";

@@ -1,11 +1,12 @@
 /** Records who acted on a WorkflowRun. The record is part of the run's status, because WorkflowActions expire. */
-import { unknownUser } from "#api/identity.ts";
+
 import {
   type ActionHistoryEntry,
   maxActionHistory,
   maxInputAuthors,
   type WorkflowRunStatus,
 } from "#api/kinds/workflow-run.ts";
+import { unknownUser } from "#api/kubernetes/identity.ts";
 
 type Fields = Omit<WorkflowRunStatus, "phase">;
 

@@ -1,6 +1,6 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { cancelReasons, outputsFailedReasons } from "../job/status.ts";
 import { flatten } from "../lib/flatten.ts";
 import type { StoredTypes } from "../lib/meta.ts";

@@ -1,6 +1,5 @@
 /** The status updates of a WorkflowRun's transitions, as pure functions from the old fields to the new fields. */
 
-import { type ConditionState, findCondition } from "#api/conditions.ts";
 import type {
   ActionHistoryEntry,
   AppliedAction,
@@ -11,9 +10,10 @@ import type {
 } from "#api/kinds/workflow-run.ts";
 import type { RunSources } from "#api/kinds/workflow-source.ts";
 import type { Condition } from "#api/meta.ts";
-import type { Reason } from "#api/reasons.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
-import { jobResultsOf, waitOf } from "#api/workflow-summary.ts";
+import { type ConditionState, findCondition } from "#api/status/conditions.ts";
+import type { Reason } from "#api/status/reasons.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { jobResultsOf, waitOf } from "#api/workflows/summary.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { jobMachine, jobStatus, newJob, restoreJob } from "../job/machine.ts";

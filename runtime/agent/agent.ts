@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
-import { isTerminal, unfinishedRuns } from "#api/runs.ts";
+import { isTerminal, unfinishedRuns } from "#api/runs/spec.ts";
 import { createController } from "#kube/controller.ts";
 import { createInformer } from "#kube/informer.ts";
 import { done } from "#kube/outcome.ts";

@@ -1,5 +1,5 @@
 import type { Run, RunEndpoint } from "#api/kinds/run.ts";
-import type { Amounts } from "#api/quantity.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import type { Files } from "#files/port.ts";
 import type { Trees } from "#files/trees.ts";
 import type { KubeDeps } from "#kube/resource.ts";

@@ -1,9 +1,9 @@
 import { installationFlag } from "#agent-link/flags.ts";
 import type { Installation } from "#agent-link/port.ts";
 import type { RuntimeIdentity } from "#api/kinds/program-identity.ts";
-import { parseIdentityFlag } from "#api/program-identity.ts";
-import { type Amounts, amountsOf } from "#api/quantity.ts";
-import { defaultDrainMs } from "#api/runtimes.ts";
+import { type Amounts, amountsOf } from "#api/kubernetes/quantity.ts";
+import { parseIdentityFlag } from "#api/runtimes/program-identity.ts";
+import { defaultDrainMs } from "#api/runtimes/spec.ts";
 import { choiceFlag, parseStrings, portFlag, UsageError } from "#process/flags.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { type StoreFlags, storeFlagNames } from "#stores/drivers.ts";

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { podPaths } from "#api/pod-layout.ts";
+import { podPaths } from "#api/runtimes/pod-layout.ts";
 import { diskOf } from "#files/direct-disk.ts";
 import { openSystemFiles, SystemFiles } from "#files/system-files.ts";
 import { systemTrees } from "#files/system-trees.ts";

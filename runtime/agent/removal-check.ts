@@ -1,4 +1,4 @@
-import { isMarkedForRemoval, podCheckMs } from "#api/retirement.ts";
+import { isMarkedForRemoval, podCheckMs } from "#api/runtimes/retirement.ts";
 import { pods } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { sleep } from "#system/ports.ts";
@@ -7,7 +7,7 @@ import type { AgentDeps } from "./deps.ts";
 const askAgainMs = 250;
 
 /**
- * Returns a function that reports whether the controller is about to remove this Pod (see `api/retirement.ts`). Runs that arrive
+ * Returns a function that reports whether the controller is about to remove this Pod (see `api/runtimes/retirement.ts`). Runs that arrive
  * close together share one read. Like a claim, the read is retried until the API server responds.
  */
 export function createRemovalCheck(

@@ -1,7 +1,7 @@
-import { retentionDirectory } from "#api/artifact-retention.ts";
-import { gitSourceArtifact } from "#api/git-source.ts";
+import { retentionDirectory } from "#api/artifacts/retention.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { checkArtifactName } from "#api/paths.ts";
+import { gitSourceArtifact } from "#api/sources/git.ts";
+import { checkArtifactName } from "#api/validation/paths.ts";
 import { type Entry, type Files, isFilesError } from "#files/port.ts";
 import { contentTypeOf } from "#runtime/artifacts/content-type.ts";
 import { type ArtifactLimits, showBytes } from "#runtime/artifacts/limits.ts";

@@ -1,6 +1,6 @@
 /** The initial files of a working directory, such as the source of a Workflow. */
 
-import { initialPath } from "#api/initial-input.ts";
+import { initialPath } from "#api/artifacts/initial-input.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";

@@ -1,4 +1,4 @@
-import { maxRetentionDays, retentionDirectory, secondsPerDay } from "#api/artifact-retention.ts";
+import { maxRetentionDays, retentionDirectory, secondsPerDay } from "#api/artifacts/retention.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 import { blameArtifact } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";

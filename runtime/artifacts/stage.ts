@@ -1,5 +1,5 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
+import { checkRelativePath, withoutDotPrefix } from "#api/validation/paths.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { type FileInfo, type Files, FilesError, isFilesError } from "#files/port.ts";
 import { type ClaimSpace, unlimitedSpace } from "#files/space.ts";

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
+import { checkRelativePath, withoutDotPrefix } from "#api/validation/paths.ts";
 import type { Files } from "#files/port.ts";
 import { allocatedBytes, type ClaimSpace } from "#files/space.ts";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";

@@ -1,4 +1,4 @@
-import { retentionDirectory } from "#api/artifact-retention.ts";
+import { retentionDirectory } from "#api/artifacts/retention.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
 

@@ -1,4 +1,4 @@
-import { checkRelativePath } from "#api/paths.ts";
+import { checkRelativePath } from "#api/validation/paths.ts";
 import type { Entry, FileInfo, Files, OpenedDirectory } from "#files/port.ts";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { blameArtifact } from "#stores/errors.ts";

@@ -1,8 +1,8 @@
 /** `kruntimes executor`: flags to options. */
 
 import { parseArgs } from "node:util";
-import { confinementModes } from "#api/confinement.ts";
-import type { LimitAmounts, StorageBudget } from "#api/limits.ts";
+import type { LimitAmounts, StorageBudget } from "#api/runs/limits.ts";
+import { confinementModes } from "#api/runtimes/confinement.ts";
 import { type ExecutorOptions, runExecutor } from "#runtime/executor/main.ts";
 import { containerEnvironment } from "#runtime/injector/kept-variables.ts";
 import { parseDuration } from "#util/duration.ts";

@@ -1,7 +1,7 @@
 /** Adapter that lists and signals the processes in `/proc`. In a Pod, these are the container's processes. */
 import { closeSync, openSync, readdirSync, readSync } from "node:fs";
 import { constants } from "node:os";
-import { helperVariable } from "#api/environment.ts";
+import { helperVariable } from "#api/runs/environment.ts";
 import { type Marks, marksIn } from "#runtime/executor/environment.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 

@@ -1,7 +1,7 @@
 /** Tests the acknowledgements between the executor's event log and the agent's log of a Run. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { recordBytes } from "#api/log-record.ts";
+import { recordBytes } from "#api/logs/record.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import type { OutputStream } from "#runtime/executor-client.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { findErrors } from "#api/error-finder.ts";
-import { finalErrorOf, summarizeExit } from "#api/exit-message.ts";
+import { findErrors } from "#api/logs/error-finder.ts";
+import { finalErrorOf, summarizeExit } from "#api/logs/exit-message.ts";
 import { quoteStderr } from "./tail.ts";
 
 /** The fixtures are the recorded standard error of each interpreter. */

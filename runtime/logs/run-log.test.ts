@@ -1,8 +1,8 @@
 import { Writable } from "node:stream";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { type LogRecord, recordBytes } from "#api/log-record.ts";
-import { recordsOf } from "#api/record-line.ts";
+import { type LogRecord, recordBytes } from "#api/logs/record.ts";
+import { recordsOf } from "#api/logs/record-line.ts";
 import { defaultLogLimits, type LogLimits } from "#runtime/logs/limits.ts";
 import { secretPatterns } from "#runtime/logs/masker.ts";
 import { RunLog } from "#runtime/logs/run-log.ts";

@@ -1,5 +1,5 @@
-import type { Printable } from "#api/log-lines.ts";
-import { encodeMessage, type LogRecord, type LogStream } from "#api/log-record.ts";
+import type { Printable } from "#api/logs/lines.ts";
+import { encodeMessage, type LogRecord, type LogStream } from "#api/logs/record.ts";
 import { holdMs, LogLimiter, type LogLimits, type Output } from "#runtime/logs/limits.ts";
 import { MaskCommands } from "#runtime/logs/mask-commands.ts";
 import { Masker, secretPatterns } from "#runtime/logs/masker.ts";

@@ -1,4 +1,4 @@
-import type { Printable } from "#api/log-lines.ts";
+import type { Printable } from "#api/logs/lines.ts";
 
 /** Where the agent's log records go. One sink serves all Runs of a Pod, so records of one call stay together, in order. */
 export interface LogSink {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { encodeMessage, encodeRecord, maxMessageBytes } from "#api/log-record.ts";
+import { encodeMessage, encodeRecord, maxMessageBytes } from "#api/logs/record.ts";
 import { apart, LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
 
 function split(chunks: Iterable<Uint8Array>): Piece[] {

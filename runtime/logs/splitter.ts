@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { maxMessageBytes } from "#api/log-record.ts";
+import { maxMessageBytes } from "#api/logs/record.ts";
 import { bufferOf, dataViewOf, jsonBytes, jsonCost } from "#util/json-bytes.ts";
 
 /** The contents of one record, or of one record for each of its `lines`. */

@@ -12,7 +12,7 @@ import {
   statSync,
 } from "node:fs";
 import { join } from "node:path";
-import { partHeading } from "#api/log-parts.ts";
+import { partHeading } from "#api/logs/parts.ts";
 import type { LogTarget } from "#stores/port.ts";
 
 interface SpoolLimits {

@@ -1,5 +1,5 @@
 import type { Writable } from "node:stream";
-import { encodeRecords, type Printable } from "#api/log-lines.ts";
+import { encodeRecords, type Printable } from "#api/logs/lines.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
 
 /**

@@ -1,5 +1,5 @@
-import { looksLikeError } from "#api/error-finder.ts";
-import { finalErrorOf } from "#api/exit-message.ts";
+import { looksLikeError } from "#api/logs/error-finder.ts";
+import { finalErrorOf } from "#api/logs/exit-message.ts";
 
 /** Bytes of stderr that a failure message quotes. */
 export const tailBytes = 1024;

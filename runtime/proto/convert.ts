@@ -1,6 +1,6 @@
 /** Converts between the messages of runtime.proto and the types of ExecutorClient. Both the server and the client use it. */
 
-import { limitReasons } from "#api/limits.ts";
+import { limitReasons } from "#api/runs/limits.ts";
 import type {
   Breach,
   ExecuteRequest,

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { RunSpec } from "#api/kinds/run.ts";
-import type { ReferenceKind } from "#api/pod-layout.ts";
+import type { ReferenceKind } from "#api/runtimes/pod-layout.ts";
 import type { Lookup } from "./lookup.ts";
 import { MissingReferenceError } from "./port.ts";
 

@@ -1,5 +1,5 @@
-import type { ReferenceKind } from "#api/pod-layout.ts";
-import { listedIn } from "#api/references.ts";
+import { listedIn } from "#api/runs/references.ts";
+import type { ReferenceKind } from "#api/runtimes/pod-layout.ts";
 import { MissingReferenceError, type ReferenceData, type References } from "./port.ts";
 
 /** Explains how long a change takes to reach a Pod. */

@@ -1,4 +1,4 @@
-import type { ReferenceKind } from "#api/pod-layout.ts";
+import type { ReferenceKind } from "#api/runtimes/pod-layout.ts";
 
 /** Values of a Secret or ConfigMap by key; empty when there is no such object. */
 export type ReferenceData = ReadonlyMap<string, Uint8Array>;

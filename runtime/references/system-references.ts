@@ -2,7 +2,7 @@
 import { realpathSync } from "node:fs";
 import { readdir, readFile, realpath, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { referencePaths } from "#api/pod-layout.ts";
+import { referencePaths } from "#api/runtimes/pod-layout.ts";
 import type { ReferenceData, References } from "./port.ts";
 
 /** The kubelet's symlink to the directory with the current values. It is replaced atomically. */

@@ -2,7 +2,7 @@
  * Virtual environments, editable installs and Git worktrees record absolute paths. Unless those paths are rewritten, a copy of a
  * session uses and modifies the files of its original.
  */
-import { maxPathBytes } from "#api/paths.ts";
+import { maxPathBytes } from "#api/validation/paths.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { isSpecificPath, pathRewriter, type RewritePaths } from "#util/rewrite-paths.ts";
 import { linkPrefix, rebase, type SavedLayout, type SessionFiles, savedDirectories } from "./format.ts";

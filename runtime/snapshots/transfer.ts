@@ -1,5 +1,5 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { archiveName, parseArchive } from "#api/workspace-archive.ts";
+import { archiveName, parseArchive } from "#api/workspaces/archive.ts";
 import type { WorkspaceLayout } from "#files/layout.ts";
 import { type ReserveSpace, unlimitedSpace } from "#files/space.ts";
 import { measure } from "#stores/measure.ts";

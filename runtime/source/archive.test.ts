@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
-import { sourceLimits } from "#api/source.ts";
+import { sourceLimits } from "#api/sources/folder.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { type RawEntry, tarGz } from "#runtime/artifacts/testing/archives.ts";
 import { only } from "#stores/streams.ts";

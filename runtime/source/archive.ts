@@ -1,7 +1,7 @@
 /** Unpacks a source that is a folder. The archive comes from a user, so it gets the same checks as a directory artifact. */
 
-import { sourceLimits } from "#api/source.ts";
-import type { UploadRef } from "#api/upload-api.ts";
+import type { UploadRef } from "#api/artifacts/upload-api.ts";
+import { sourceLimits } from "#api/sources/folder.ts";
 import { type Files, FilesError } from "#files/port.ts";
 import { type ClaimSpace, type ReserveSpace, unlimitedSpace } from "#files/space.ts";
 import { receive } from "#runtime/artifacts/stage.ts";

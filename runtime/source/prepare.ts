@@ -1,4 +1,4 @@
-import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
+import { checkRelativePath, withoutDotPrefix } from "#api/validation/paths.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { type Files, isFileOrLink } from "#files/port.ts";
 import type { GitCredentials } from "#runtime/source/port.ts";

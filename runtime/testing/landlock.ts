@@ -1,6 +1,6 @@
 /** Helpers for tests of confinement. */
 import koffi from "koffi";
-import { landlockAbis } from "#api/confinement.ts";
+import { landlockAbis } from "#api/runtimes/confinement.ts";
 
 /** The version of Landlock's ABI on this machine, or a negative number. */
 export const landlockAbi: number =

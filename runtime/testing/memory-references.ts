@@ -1,4 +1,4 @@
-import type { ReferenceKind } from "#api/pod-layout.ts";
+import type { ReferenceKind } from "#api/runtimes/pod-layout.ts";
 import type { References } from "#runtime/references/port.ts";
 
 /** In-memory {@link References}, for the simulation and for tests. */

@@ -5,7 +5,7 @@ import {
   encodeMessage,
   type ServerMessage,
   type SessionOperation,
-} from "#api/session-api.ts";
+} from "#api/sessions/api.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { Session } from "#runtime/agent/sessions/session.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";

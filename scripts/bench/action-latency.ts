@@ -3,7 +3,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { New } from "#api/meta.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import { withStatus } from "#api/status.ts";
+import { withStatus } from "#api/status/with-status.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
 import type { Site } from "./site.ts";

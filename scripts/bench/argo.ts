@@ -4,9 +4,9 @@
  */
 import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
+import { approximateAmount } from "#api/kubernetes/quantity.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { approximateAmount } from "#api/quantity.ts";
 import { runtimes, workflowRuns } from "#api/resources.ts";
 import { networkPolicies, type Pod, pods, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";

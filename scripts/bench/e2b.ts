@@ -4,8 +4,8 @@
  */
 import { Sandbox } from "e2b";
 import { Client } from "undici";
-import { encodeE2bKey } from "#api/e2b.ts";
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
+import { encodeE2bKey } from "#api/gateway/e2b.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { connectGateway } from "#sdk/index.ts";
 import { connectTo, startLocalCluster } from "./setup.ts";

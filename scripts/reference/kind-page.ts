@@ -1,8 +1,8 @@
 import { customResourceDefinition } from "#api/crd/crd.ts";
 import type { KindEntry } from "#api/crd/kinds.ts";
 import { type Structural, structural } from "#api/crd/structural.ts";
-import { type CelRule, patterns } from "#api/schema.ts";
-import { unsupportedEntries } from "#api/unsupported.ts";
+import { type CelRule, patterns } from "#api/schema/kind.ts";
+import { unsupportedEntries } from "#api/unsupported/index.ts";
 import { cell, code, table } from "../markdown.ts";
 
 /** Returns the file name of a kind's page. */

@@ -1,9 +1,9 @@
 /** Groups the errors of a Batch's failed items by cause. krt and the console show the same groups. */
 
-import { findErrors } from "#api/error-finder.ts";
+import { isJson } from "#api/batches/item-text.ts";
 import type { ItemResult } from "#api/gateway/batches.ts";
-import { isJson } from "#api/item-text.ts";
 import type { Batch } from "#api/kinds/batch.ts";
+import { findErrors } from "#api/logs/error-finder.ts";
 import { resultPages } from "./batches/results.ts";
 import type { ClientContext } from "./context.ts";
 import { cut } from "./text.ts";

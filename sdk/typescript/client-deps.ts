@@ -1,4 +1,4 @@
-import type { Task } from "#api/gateway-api.ts";
+import type { Task } from "#api/gateway/api.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import type { ArtifactEntry } from "#sdk/artifacts/artifact-refs.ts";
 import type { SubmitOptions } from "#sdk/cluster/create-once.ts";

@@ -1,13 +1,13 @@
 /// <reference types="node" preserve="true" />
 /** The kruntimes TypeScript SDK: `import { connect } from "kruntimes"`. */
 
+export type { Task } from "#api/gateway/api.ts";
 export type { BatchInfo, ItemError, ItemFile, ItemResult } from "#api/gateway/batches.ts";
 export type { FunctionSummary, Revision } from "#api/gateway/functions.ts";
 export type { PortUrl } from "#api/gateway/ports.ts";
 export type { SessionInfo } from "#api/gateway/session-info.ts";
 export type { LogLine } from "#api/gateway/tasks.ts";
 export type { ActionResult, Gate, JobArtifact, JobInfo, StepInfo, WorkflowRunInfo } from "#api/gateway/workflows.ts";
-export type { Task } from "#api/gateway-api.ts";
 export type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 export type { Batch, BatchSpec, BatchStatus } from "#api/kinds/batch.ts";
 export type { FunctionResource, FunctionRevision, FunctionSpec, FunctionStatus } from "#api/kinds/function.ts";
@@ -18,7 +18,7 @@ export type { SessionSnapshot } from "#api/kinds/session-snapshot.ts";
 export type { Action, Workflow } from "#api/kinds/workflow.ts";
 export type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 export type { WorkflowRun, WorkflowRunPhase, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
-export type { LogItem } from "#api/log-api.ts";
+export type { LogItem } from "#api/logs/api.ts";
 export type { KubeList, KubeObject, ObjectMeta, WatchEvent } from "#api/meta.ts";
 export {
   actions,
@@ -32,7 +32,7 @@ export {
   workflowRuns,
   workflows,
 } from "#api/resources.ts";
-export type { OperationInfo, SessionFailure, SessionFile, TerminalSize } from "#api/session-api.ts";
+export type { OperationInfo, SessionFailure, SessionFile, TerminalSize } from "#api/sessions/api.ts";
 export type { FileEvent, FolderResult, SkippedEntry } from "#api/sessions/files.ts";
 export type { ProcessInfo, SignalName } from "#api/sessions/processes.ts";
 export type { Snapshot } from "#api/sessions/snapshots.ts";

@@ -1,6 +1,6 @@
 /** Runs an executor with a modest Run and a greedy Run, and prints how they end. */
 import { writeFileSync } from "node:fs";
-import type { LimitAmounts } from "#api/limits.ts";
+import type { LimitAmounts } from "#api/runs/limits.ts";
 import { startExecutor } from "#runtime/executor/main.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { silentLogger } from "#system/silent-logger.ts";

@@ -1,5 +1,5 @@
 import { expect, vi } from "vitest";
-import { archiveLease, identityAnnotations, identityRecordOf } from "#api/archive-identity.ts";
+import { archiveLease, identityAnnotations, identityRecordOf } from "#api/archive/identity.ts";
 import { leases, secrets } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { startPostgres } from "#test/support/postgres.ts";

@@ -1,8 +1,8 @@
 /** Confinement in a namespace that enforces `restricted`. */
 import { expect, test } from "vitest";
-import { isTrue } from "#api/conditions.ts";
-import { landlockAbis } from "#api/confinement.ts";
 import { runs, runtimes } from "#api/resources.ts";
+import { landlockAbis } from "#api/runtimes/confinement.ts";
+import { isTrue } from "#api/status/conditions.ts";
 import { landlockAbi } from "#runtime/testing/landlock.ts";
 import {
   bashRun,

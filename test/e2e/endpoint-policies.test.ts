@@ -1,6 +1,6 @@
 /** The objects that publish addresses, certificates and keys, against a user who has every verb on their kinds. */
 import { beforeAll, expect, test } from "vitest";
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import { annotations } from "#api/labels.ts";
 import { configMaps, leases, namespaces, pods } from "#kube/builtin.ts";
 import {

@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { replicaSelector } from "#api/functions.ts";
+import { replicaSelector } from "#api/functions/replicas.ts";
 import { functions, runs } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { KrtUser } from "#test/cluster/krt.ts";

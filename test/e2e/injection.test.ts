@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { landlockAbis } from "#api/confinement.ts";
+import { landlockAbis } from "#api/runtimes/confinement.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { incompleteMarker } from "#runtime/injector/copy.ts";
 import { directChannel } from "#runtime/link/direct-channel.ts";

@@ -1,8 +1,8 @@
 /** Jobs in dedicated Pods, with real containers, services and sudo. */
 import { beforeAll, describe, expect, test } from "vitest";
-import { isTrue } from "#api/conditions.ts";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
+import { isTrue } from "#api/status/conditions.ts";
 import { pods } from "#kube/builtin.ts";
 import { ends, password, setUpIsolatedJobs } from "#test/cluster/isolated-jobs.ts";
 import { installPlatform } from "#test/cluster/platform.ts";

@@ -1,11 +1,11 @@
 /** Tests pools on a real cluster. Problems are reported and recover, and Pods are replaced without losing work. */
 
 import { beforeAll, expect, test } from "vitest";
-import { findCondition } from "#api/conditions.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { networkPolicies, type Pod, pods, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { held, letGo } from "#test/cluster/inside.ts";
 import {

@@ -1,9 +1,9 @@
 /** Tests Secrets and ConfigMaps on a real cluster, with kubelet mounts and the kruntimes images. */
 import { beforeAll, expect, test } from "vitest";
-import { findCondition } from "#api/conditions.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Condition } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { configMaps, events, secrets } from "#kube/builtin.ts";
 import { bashRun, bashRuntime, finished, installPlatform, readyRuntime } from "#test/cluster/platform.ts";
 import { startSshServer } from "#test/cluster/ssh-server.ts";

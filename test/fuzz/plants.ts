@@ -1,10 +1,10 @@
 /** A deliberately buggy implementation for each target. A target that misses this bug would not find real bugs either. */
 
-import { parseFieldSelector } from "#api/field-selector.ts";
-import { parseLabelSelector } from "#api/label-selector.ts";
-import { recordsIn } from "#api/log-lines.ts";
-import { wholeNumber } from "#api/quantity.ts";
-import { RecordLine } from "#api/record-line.ts";
+import { parseFieldSelector } from "#api/kubernetes/field-selector.ts";
+import { parseLabelSelector } from "#api/kubernetes/label-selector.ts";
+import { wholeNumber } from "#api/kubernetes/quantity.ts";
+import { recordsIn } from "#api/logs/lines.ts";
+import { RecordLine } from "#api/logs/record-line.ts";
 import { readBody } from "#apiserver/http/body.ts";
 import { parseManifests } from "#cli/manifests/parse.ts";
 import { compileSelector } from "#controllers/scheduler/label-selector.ts";

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { isInstalling } from "#api/runs.ts";
+import { isInstalling } from "#api/runs/spec.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 import { simulateInstall } from "./support/simulated-install.ts";
 

@@ -3,7 +3,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { sleep } from "#system/ports.ts";
 import { parseDuration } from "#util/duration.ts";
 import { AgentWorld } from "./support/agent-world.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { referenceReviewsPath } from "#api/archive-references.ts";
+import { referenceReviewsPath } from "#api/archive/references.ts";
 import { reviewReferences } from "#extension-api/archive/references.ts";
 import { createClient } from "#kube/client.ts";
 import type { ApiRequest } from "#kube/transport.ts";

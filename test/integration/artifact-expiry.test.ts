@@ -1,7 +1,7 @@
 import { globSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { afterAll, beforeAll, test } from "vitest";
-import { isArchived } from "#api/archive-state.ts";
+import { isArchived } from "#api/archive/state.ts";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Environment } from "#cli/environment.ts";
 import { runCommand } from "#cli/main.ts";
 import { fakeEnvironment } from "#cli/testing/fake-environment.ts";

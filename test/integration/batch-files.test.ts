@@ -4,7 +4,7 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, stat, symlink, utimes, writeF
 import { dirname, join, relative } from "node:path";
 import { Readable } from "node:stream";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { inputPieceBytes } from "#api/batch-limits.ts";
+import { inputPieceBytes } from "#api/batches/limits.ts";
 import { kindRecords } from "#api/kind-records.ts";
 import { batches, runtimes } from "#api/resources.ts";
 import { fakeEnvironment } from "#cli/testing/fake-environment.ts";

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
-import { capacityOf } from "#api/runtimes.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
 import { provideRuntimes, runtimeOf } from "#cli/local/runtimes.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ControlPlane } from "./support/control-plane.ts";

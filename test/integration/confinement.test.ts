@@ -1,8 +1,8 @@
 /** Confinement on a local cluster. The SDK scenarios and the tests of dependencies, including `npm ci`, also turn it on. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { findCondition, isTrue } from "#api/conditions.ts";
-import { landlockAbis } from "#api/confinement.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { landlockAbis } from "#api/runtimes/confinement.ts";
+import { findCondition, isTrue } from "#api/status/conditions.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { landlockAbi } from "#runtime/testing/landlock.ts";
 import { type Cluster, connect } from "#sdk/index.ts";

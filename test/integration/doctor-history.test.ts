@@ -1,6 +1,6 @@
 /** Tests what `krt doctor` measures about the history, with real logs and a real archive. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { archivedWorkflowRuns } from "#api/archive-api.ts";
+import { archivedWorkflowRuns } from "#api/archive/api.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { history } from "#cli/doctor/history/check.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";

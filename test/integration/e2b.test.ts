@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { Sandbox, type SandboxOpts } from "@e2b/code-interpreter";
 import { Template } from "e2b";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { encodeE2bKey } from "#api/e2b.ts";
+import { encodeE2bKey } from "#api/gateway/e2b.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";

@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { referenceReviewsPath } from "#api/archive-references.ts";
+import { referenceReviewsPath } from "#api/archive/references.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { annotations, apiVersion, labels } from "#api/labels.ts";
 import { persistentWorkspaces, runtimes, workflowRuns } from "#api/resources.ts";
-import { reportOn } from "#api/workspace-save.ts";
+import { reportOn } from "#api/workspaces/save.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { reviewReferences } from "#extension-api/archive/references.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";

@@ -3,10 +3,10 @@
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { recordedExecs } from "#api/exec-records.ts";
 import { labels } from "#api/labels.ts";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { recordedExecs } from "#api/workflows/exec-records.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { readLargeDataRecipe } from "#test/support/large-data-recipe.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";

@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { secrets } from "#kube/builtin.ts";
 import { strictestConfinement } from "#runtime/testing/landlock.ts";
 import { type Cluster, connect } from "#sdk/index.ts";

@@ -1,8 +1,8 @@
 /** Calls to a Function through the gateway and the API server of a local cluster, while its replicas change. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { aggregatedCallPath, functionMetricsPath } from "#api/function-api.ts";
-import { acceptsCalls, replicaSelector } from "#api/functions.ts";
-import { callPath, gatewayAddress } from "#api/gateway-api.ts";
+import { aggregatedCallPath, functionMetricsPath } from "#api/functions/api.ts";
+import { acceptsCalls, replicaSelector } from "#api/functions/replicas.ts";
+import { callPath, gatewayAddress } from "#api/gateway/api.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import { functions, runs, runtimes } from "#api/resources.ts";
 import { configMaps, persistentVolumeClaims, pods } from "#kube/builtin.ts";

@@ -4,7 +4,7 @@ import { readFile, stat, truncate, writeFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { annotations } from "#api/labels.ts";
-import { logPath } from "#api/log-api.ts";
+import { logPath } from "#api/logs/api.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { secrets } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { stringify } from "yaml";
-import { causes } from "#api/causes.ts";
+import { causes } from "#api/status/causes.ts";
 import { statusOf } from "#extension-api/logs/errors.ts";
 import { PodGoneError } from "#extension-api/logs/ports.ts";
 import { krtHere } from "./support/krt-in-process.ts";

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "vitest";
-import type { LogItem } from "#api/log-api.ts";
-import { encodeRecord } from "#api/log-record.ts";
+import type { LogItem } from "#api/logs/api.ts";
+import { encodeRecord } from "#api/logs/record.ts";
 import { LogWorld } from "#test/support/log-world.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 

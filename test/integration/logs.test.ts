@@ -1,9 +1,9 @@
 import { writeFile } from "node:fs/promises";
 import { get, type IncomingMessage } from "node:http";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { logPath } from "#api/log-api.ts";
-import type { LogRecord } from "#api/log-record.ts";
-import { recordBytes } from "#api/log-record.ts";
+import { logPath } from "#api/logs/api.ts";
+import type { LogRecord } from "#api/logs/record.ts";
+import { recordBytes } from "#api/logs/record.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { createLogs, fromStart, type LogItem, type Logs } from "#sdk/logs/logs.ts";

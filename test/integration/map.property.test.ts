@@ -4,7 +4,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { isBatchDone, linesOf } from "#api/batches.ts";
+import { isBatchDone, linesOf } from "#api/batches/children.ts";
 import type { ItemResult } from "#api/gateway/batches.ts";
 import { batches, runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";

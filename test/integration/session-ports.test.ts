@@ -10,10 +10,10 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { WebSocket } from "ws";
 import { socketLink } from "#agent-link/links.ts";
 import { issuePortUrl } from "#agent-link/port-urls.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import type { PortUrl } from "#api/gateway/ports.ts";
-import { gatewayAddress } from "#api/gateway-api.ts";
-import { podPorts } from "#api/pod-layout.ts";
 import { runs, runtimes } from "#api/resources.ts";
+import { podPorts } from "#api/runtimes/pod-layout.ts";
 import { Capture } from "#cli/testing/capture.ts";
 import { servePorts } from "#gateway/ports/server.ts";
 import { configMaps } from "#kube/builtin.ts";

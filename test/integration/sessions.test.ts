@@ -1,7 +1,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
-import { decodeMessage, encodeMessage, type ServerMessage, sessionPath, sessionProtocol } from "#api/session-api.ts";
+import { decodeMessage, encodeMessage, type ServerMessage, sessionPath, sessionProtocol } from "#api/sessions/api.ts";
 import { systemMachine } from "#cli/system/machine.ts";
 import { createClient } from "#kube/client.ts";
 import type { MessageSocket, Transport } from "#kube/transport.ts";

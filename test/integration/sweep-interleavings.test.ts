@@ -8,7 +8,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { controllerReference } from "#kube/builtin.ts";

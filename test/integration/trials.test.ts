@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { Agent, request } from "undici";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { annotations, apiVersion } from "#api/labels.ts";
 import { actions, runtimes, workflowRuns, workflows } from "#api/resources.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { uploadPartBytes } from "#api/artifacts/upload-api.ts";
 import { batches, functions, runs, workflowRuns } from "#api/resources.ts";
-import { uploadPartBytes } from "#api/upload-api.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { putSegment } from "#stores/batch-results.ts";
 import { receiveUpload, uploadTarget } from "#stores/uploads.ts";

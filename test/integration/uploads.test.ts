@@ -1,8 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { maxUploadBytes, uploadPartBytes } from "#api/artifacts/upload-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { maxUploadBytes, uploadPartBytes } from "#api/upload-api.ts";
 import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { Gateway } from "#sdk/gateway/gateway.ts";

@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { Webhook } from "standardwebhooks";
 import { Agent, request } from "undici";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import { labels } from "#api/labels.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { type ReceiverDeps, serveReceiver } from "#gateway/webhooks/receiver.ts";

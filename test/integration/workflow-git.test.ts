@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { artifactState } from "#api/artifact-expiry.ts";
+import { artifactState } from "#api/artifacts/expiry.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { apiVersion } from "#api/labels.ts";

@@ -2,10 +2,10 @@
 
 import { existsSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { findCondition } from "#api/conditions.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Condition, New } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { events, persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { RunStatus } from "#api/kinds/run.ts";
-import type { Retry } from "#api/runs.ts";
+import type { Retry } from "#api/runs/spec.ts";
 import {
   type AttemptEffect,
   type AttemptEvent,

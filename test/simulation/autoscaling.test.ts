@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { annotations } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { isMarkedForRemoval, podCheckMs } from "#api/retirement.ts";
+import { isMarkedForRemoval, podCheckMs } from "#api/runtimes/retirement.ts";
 import { pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { calmWorld } from "./calm-world.ts";
 import { explainFailure } from "./failure.ts";

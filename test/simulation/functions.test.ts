@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { findCondition } from "#api/conditions.ts";
-import { acceptsCalls, rollbackTarget } from "#api/functions.ts";
+import { acceptsCalls, rollbackTarget } from "#api/functions/replicas.ts";
 import type { FunctionSpec } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { replicaName } from "#api/names.ts";
 import { functions, runs, runtimes } from "#api/resources.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { controllerRevisions, pods } from "#kube/builtin.ts";
 import { calmWorld } from "./calm-world.ts";
 import { explainFailure } from "./failure.ts";

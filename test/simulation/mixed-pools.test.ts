@@ -1,6 +1,6 @@
 /** Tests the time during a rollout in which the only ready Pods are older than their Runtime's spec. */
 import { expect, test } from "vitest";
-import { linesOf } from "#api/batches.ts";
+import { linesOf } from "#api/batches/children.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";

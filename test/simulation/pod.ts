@@ -1,4 +1,4 @@
-import type { Amounts } from "#api/quantity.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import type { Files } from "#files/port.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
 import {

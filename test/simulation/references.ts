@@ -1,4 +1,4 @@
-import type { ReferenceKind } from "#api/pod-layout.ts";
+import type { ReferenceKind } from "#api/runtimes/pod-layout.ts";
 import type { References } from "#runtime/references/port.ts";
 
 /** The only Secret and ConfigMap of the simulation. Their values are short enough to be allowed in outputs. */

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { cluster, gate, minute, read, write } from "./saving-cluster.ts";
 import { SimArchive } from "./sim-archive.ts";
 import { namespace } from "./world.ts";

@@ -1,9 +1,9 @@
 import { expect } from "vitest";
-import { findCondition } from "#api/conditions.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { sweepSavedWorkspaces } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { calmWorld } from "./calm-world.ts";

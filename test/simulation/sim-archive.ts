@@ -1,4 +1,4 @@
-import { referenceReviewsPath } from "#api/archive-references.ts";
+import { referenceReviewsPath } from "#api/archive/references.ts";
 import type { Archive, ArchiveRecord } from "#archive/port.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { reviewReferences } from "#extension-api/archive/references.ts";

@@ -1,7 +1,7 @@
-import { recordsIn } from "#api/log-lines.ts";
-import { encodeRecord } from "#api/log-record.ts";
-import { podVolumes } from "#api/pod-layout.ts";
+import { recordsIn } from "#api/logs/lines.ts";
+import { encodeRecord } from "#api/logs/record.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { podVolumes } from "#api/runtimes/pod-layout.ts";
 import { type Files, FilesError } from "#files/port.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { memoryTrees } from "#files/testing/memory-trees.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { expect } from "vitest";
-import { archivedWorkflowRuns } from "#api/archive-api.ts";
-import { isArchived } from "#api/archive-state.ts";
+import { archivedWorkflowRuns } from "#api/archive/api.ts";
+import { isArchived } from "#api/archive/state.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import { createSummaryClient } from "#kube/client.ts";

@@ -1,5 +1,5 @@
 /** Produces runs that exist only in the archive of a local cluster. */
-import { isArchived } from "#api/archive-state.ts";
+import { isArchived } from "#api/archive/state.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns, workflows } from "#api/resources.ts";
 import { eventually } from "#system/testing/eventually.ts";

@@ -1,7 +1,7 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
-import type { LogItem } from "#api/log-api.ts";
-import { itemsIn, type LogGroup } from "#api/log-api.ts";
-import { encodeRecord, type LogRecord } from "#api/log-record.ts";
+import type { LogItem } from "#api/logs/api.ts";
+import { itemsIn, type LogGroup } from "#api/logs/api.ts";
+import { encodeRecord, type LogRecord } from "#api/logs/record.ts";
 import {
   type AgentLogs,
   type KeptLogs,

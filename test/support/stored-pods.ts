@@ -1,4 +1,4 @@
-import { podContainers } from "#api/pod-layout.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import type { StoredLog } from "./stored-log.ts";

@@ -1,7 +1,7 @@
 /** WorkflowRuns whose data is outside their own object: in the archive, and in status pages. */
 import { expect } from "vitest";
-import { archivedWorkflowRuns } from "#api/archive-api.ts";
-import { isArchived } from "#api/archive-state.ts";
+import { archivedWorkflowRuns } from "#api/archive/api.ts";
+import { isArchived } from "#api/archive/state.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { createSummaryClient } from "#kube/client.ts";

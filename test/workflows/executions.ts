@@ -1,4 +1,4 @@
-import { initialInputOf } from "#api/initial-input.ts";
+import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runUidOf } from "#stores/location.ts";

@@ -3,7 +3,7 @@ import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
 import { actions, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Client } from "#kube/resource.ts";
 import type { AttemptOutcome } from "./facts.ts";
 import { type Attempt, actionsOf, answerAfterMs, type Scenario } from "./scenario.ts";

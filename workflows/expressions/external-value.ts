@@ -1,4 +1,4 @@
-import type { ValueFrom } from "#api/references.ts";
+import type { ValueFrom } from "#api/runs/references.ts";
 
 /**
  * A placeholder for the value of a variable with `valueFrom`, which only the Pod's agent can read. It is a class, so

@@ -1,4 +1,4 @@
-import type { FieldError } from "#api/field-error.ts";
+import type { FieldError } from "#api/kubernetes/field-error.ts";
 import { under } from "../field-error.ts";
 import { compileTemplate, type Template } from "./compile.ts";
 import { type ContextValues, evaluateTemplate, evaluateValue } from "./evaluate.ts";

@@ -1,9 +1,9 @@
 /** Compiles `source.git` into the job that fetches it. */
 
-import { fetchStepName, sourceJobId } from "#api/git-source.ts";
 import type { GitSource } from "#api/kinds/git-source.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
+import { fetchStepName, sourceJobId } from "#api/sources/git.ts";
+import { checkRelativePath, withoutDotPrefix } from "#api/validation/paths.ts";
 import { forbidden, invalid } from "#api/validation/rule.ts";
 import { repositoryErrors } from "#api/validation/run-source.ts";
 import { compileTexts } from "../compile-texts.ts";

@@ -2,7 +2,7 @@
 
 import { type FetchedSource, GitSource } from "#api/kinds/git-source.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { boundOf } from "#api/schema.ts";
+import { boundOf } from "#api/schema/kind.ts";
 import { repositoryErrors } from "#api/validation/run-source.ts";
 import { jsonEqual } from "#util/json.ts";
 import { evaluateTemplate } from "../expressions/evaluate.ts";

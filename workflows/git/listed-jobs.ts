@@ -1,5 +1,5 @@
-import { fetchStepName, sourceJobId } from "#api/git-source.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { fetchStepName, sourceJobId } from "#api/sources/git.ts";
 import { listed } from "../written-values.ts";
 
 /** Returns the jobs of a Workflow for display, where the job that fetches the Git source comes before all others. */

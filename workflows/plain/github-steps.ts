@@ -1,6 +1,6 @@
 import { Check } from "@sinclair/typebox/value";
 import { JobSpec } from "#api/kinds/job.ts";
-import { boundOf } from "#api/schema.ts";
+import { boundOf } from "#api/schema/kind.ts";
 import { clip } from "#util/text.ts";
 import { builtinInfo } from "../built-in-actions.ts";
 import { fitted } from "../step-names.ts";

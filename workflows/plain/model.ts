@@ -4,8 +4,8 @@
  */
 import type { Static, TSchema } from "@sinclair/typebox";
 import { Errors } from "@sinclair/typebox/errors";
-import type { FieldError, PathSegment } from "#api/field-error.ts";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import type { FieldError, PathSegment } from "#api/kubernetes/field-error.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { under } from "../field-error.ts";
 import type { StepTask } from "../runner-protocol.ts";

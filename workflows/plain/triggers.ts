@@ -1,7 +1,7 @@
 import { type Static, type TProperties, type TSchema, Type } from "@sinclair/typebox";
 import { workflowInputTypes } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { Described } from "#api/schema.ts";
+import { Described } from "#api/schema/kind.ts";
 import { duplicate, invalid } from "#api/validation/rule.ts";
 import { isObject } from "#util/json.ts";
 import { type FieldError, under } from "../field-error.ts";

@@ -1,5 +1,5 @@
 import { RunSpec } from "#api/kinds/run.ts";
-import { boundOf } from "#api/schema.ts";
+import { boundOf } from "#api/schema/kind.ts";
 import { tooLong } from "#api/validation/rule.ts";
 import type { Expression, Template } from "../expressions/compile.ts";
 import { located } from "../expressions/position.ts";

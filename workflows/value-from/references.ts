@@ -1,7 +1,7 @@
 /** Finds the Secrets and ConfigMaps that jobs read with `valueFrom`. */
 
 import { maxMaskedKeys } from "#api/kinds/run-program.ts";
-import { type Reference, referencesIn, type ValueFrom } from "#api/references.ts";
+import { type Reference, referencesIn, type ValueFrom } from "#api/runs/references.ts";
 import { tooLong } from "#api/validation/rule.ts";
 import { type FieldError, under } from "../field-error.ts";
 import { jobKind } from "../jobs/kinds.ts";

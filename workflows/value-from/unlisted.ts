@@ -1,5 +1,5 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { type Reference, referenceKey, unlistedErrors } from "#api/references.ts";
+import { type Reference, referenceKey, unlistedErrors } from "#api/runs/references.ts";
 import { type FieldError, under } from "../field-error.ts";
 import { installReferences } from "../install.ts";
 import type { JobPlan, WorkflowPlan } from "../plan.ts";

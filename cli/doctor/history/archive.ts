@@ -1,5 +1,5 @@
 /** Measures how far back the archive and its logs reach. */
-import { archivedWorkflowRuns, archiveSelector } from "#api/archive-api.ts";
+import { archivedWorkflowRuns, archiveSelector } from "#api/archive/api.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";

@@ -1,6 +1,6 @@
 /** Reads the finished work of one namespace. Times are in milliseconds since the epoch. */
 
-import { isBatchDone } from "#api/batches.ts";
+import { isBatchDone } from "#api/batches/children.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
@@ -8,9 +8,9 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { batches, runs, workflowRuns, workflows } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
-import { isTrial } from "#api/trials.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { createSummaryClient, listAll } from "#kube/client.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import type { Transport } from "#kube/transport.ts";

@@ -1,6 +1,6 @@
 /** Measures how far back logs reach, by reading a few of them. */
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { logBudgetOf } from "#api/runtimes.ts";
+import { logBudgetOf } from "#api/runtimes/spec.ts";
 import { isForbidden, isNotFound, StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { createLogs } from "#sdk/logs/logs.ts";

@@ -1,5 +1,5 @@
 import { useMemo, useRef } from "preact/hooks";
-import { type ArchivedFamily, isFromArchive, lookupName } from "#api/archive-api.ts";
+import { type ArchivedFamily, isFromArchive, lookupName } from "#api/archive/api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";

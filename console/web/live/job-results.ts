@@ -1,9 +1,9 @@
 /** Loads the results of jobs for all parts of the page, in batches. A finished run is loaded only once. */
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { lookupName } from "#api/archive-api.ts";
+import { lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { RunResults } from "#console/job-results.ts";
 import { maxResultRuns } from "#console/result-limits.ts";
 import { errorMessage } from "#util/error-message.ts";

@@ -1,5 +1,5 @@
 /** Finds out before a Retry whether it would overwrite later work, or ignore a fix. */
-import { lookupName } from "#api/archive-api.ts";
+import { lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#util/time.ts";
 import { pathTo } from "../browser/api.ts";

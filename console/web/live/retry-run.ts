@@ -1,4 +1,4 @@
-import { isFromArchive, lookupName, retriesSelector } from "#api/archive-api.ts";
+import { isFromArchive, lookupName, retriesSelector } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { ask, pathTo, RefusedError } from "../browser/api.ts";

@@ -1,4 +1,4 @@
-import type { ClientMessage, ServerMessage, TerminalSize } from "#api/session-api.ts";
+import type { ClientMessage, ServerMessage, TerminalSize } from "#api/sessions/api.ts";
 import type { TerminalFrame, TerminalNotice } from "#console/protocol.ts";
 import { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
 import { exponentialDelay } from "#util/backoff.ts";

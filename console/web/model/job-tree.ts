@@ -1,10 +1,10 @@
 /** The jobs of a WorkflowRun as a tree: a matrix contains its instances, and a job that calls a Workflow contains that Workflow's jobs. */
 
-import { deadlineOf, type JobTimes } from "#api/job-times.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { deadlineOf, type JobTimes } from "#api/workflows/job-times.ts";
 import type { PlannedJob } from "#console/protocol.ts";
 import { matrixValues } from "#sdk/workflows/failures.ts";
 import { type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";

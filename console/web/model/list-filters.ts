@@ -1,5 +1,5 @@
 /** The rules by which lists are filtered and sorted. */
-import { archiveSelector } from "#api/archive-api.ts";
+import { archiveSelector } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { lackOf } from "#sdk/workflows/tree-model.ts";

@@ -1,4 +1,4 @@
-import { ErrorFinder } from "#api/error-finder.ts";
+import { ErrorFinder } from "#api/logs/error-finder.ts";
 import { LineReader, type LogLine, type LogPiece } from "#sdk/logs/line-reader.ts";
 import { CommandReader, type WorkflowCommand } from "#sdk/workflows/commands.ts";
 import { annotationText } from "#sdk/workflows/log-report.ts";

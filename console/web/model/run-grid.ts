@@ -1,6 +1,6 @@
 /** Arranges the runs of a Workflow as columns, and their jobs and matrix instances as rows. */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { isTrial } from "#api/trials.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import type { JobFailure, JobResult, RunResults } from "#console/job-results.ts";
 import { matrixValues } from "#sdk/workflows/failures.ts";
 import { stableJson } from "#util/json.ts";

@@ -1,6 +1,6 @@
 /** Computes when each job and step waited and ran, and which jobs determined the duration of the run. */
 
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { parseTime } from "#util/time.ts";
 import type { JobNode } from "./job-tree.ts";
 import type { ShownStep } from "./steps.ts";

@@ -1,4 +1,4 @@
-import { type JobTimes, runningMsOf } from "#api/job-times.ts";
+import { type JobTimes, runningMsOf } from "#api/workflows/job-times.ts";
 import { parseTime } from "#util/time.ts";
 
 /** Formats the running time until the end, or until now: `3s`, `2m 5s`, `1h 12m`. Empty before the start. */

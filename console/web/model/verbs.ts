@@ -1,7 +1,7 @@
 import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import { jobSelector, rerunParameters } from "#sdk/workflows/rerun.ts";
 import type { JobNode } from "./job-tree.ts";

@@ -1,7 +1,7 @@
 import { useRef } from "preact/hooks";
 import { useLocation } from "preact-iso";
-import { isFromArchive } from "#api/archive-api.ts";
-import { isBatchDone } from "#api/batches.ts";
+import { isFromArchive } from "#api/archive/api.ts";
+import { isBatchDone } from "#api/batches/children.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";

@@ -1,5 +1,5 @@
 import { useLocation } from "preact-iso";
-import { isReplicaOf, replicaSelector } from "#api/functions.ts";
+import { isReplicaOf, replicaSelector } from "#api/functions/replicas.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";

@@ -1,10 +1,10 @@
 import { useEffect } from "preact/hooks";
 import { useLocation } from "preact-iso";
-import { controllingFunction } from "#api/functions.ts";
+import { controllingFunction } from "#api/functions/replicas.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import type { RunPermissions } from "#console/protocol.ts";
 import { pathTo } from "../browser/api.ts";
 import { useFetched } from "../live/fetched.ts";

@@ -1,7 +1,7 @@
 import { useLocation } from "preact-iso";
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
-import { runPhases } from "#api/run-phases.ts";
+import { runPhases } from "#api/runs/phases.ts";
 import { objectPath, runPath } from "../model/paths.ts";
 import { LinkedFilter, nameColumn, ObjectList } from "../parts/object-list.tsx";
 import { Phase } from "../parts/phase.tsx";

@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { autoscalingOf, capacityOf, desiredReplicasOf, replicasOf } from "#api/runtimes.ts";
+import { autoscalingOf, capacityOf, desiredReplicasOf, replicasOf } from "#api/runtimes/spec.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { useObjects } from "../live/objects.ts";
 import { DetailTabs } from "../parts/detail-tabs.tsx";

@@ -1,5 +1,5 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { capacityOf, desiredReplicasOf } from "#api/runtimes.ts";
+import { capacityOf, desiredReplicasOf } from "#api/runtimes/spec.ts";
 import { nameColumn, ObjectList } from "../parts/object-list.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";

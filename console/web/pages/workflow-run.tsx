@@ -1,9 +1,9 @@
 import { useMemo, useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
-import { isFromArchive } from "#api/archive-api.ts";
+import { isFromArchive } from "#api/archive/api.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { failuresOf } from "#sdk/workflows/failures.ts";
 import { type LiveFamily, useFamily } from "../live/family.ts";
 import { usePermissions } from "../live/permissions.ts";

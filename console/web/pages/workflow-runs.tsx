@@ -1,10 +1,10 @@
 import { useMemo, useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
-import { isFromArchive, lookupName } from "#api/archive-api.ts";
+import { isFromArchive, lookupName } from "#api/archive/api.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { isTrial } from "#api/trials.ts";
-import { workflowRunPhases } from "#api/workflow-phases.ts";
+import { workflowRunPhases } from "#api/workflows/phases.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { useWorkflowRuns } from "../live/archive.ts";
 import { useObjects } from "../live/objects.ts";
 import { useWaitingForMe } from "../live/waiting-for-me.ts";

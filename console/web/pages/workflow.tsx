@@ -1,6 +1,6 @@
 import { useMemo, useRef } from "preact/hooks";
 import { useLocation } from "preact-iso";
-import { archiveSelector } from "#api/archive-api.ts";
+import { archiveSelector } from "#api/archive/api.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { WorkflowOutline } from "#console/protocol.ts";

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { lookupName } from "#api/archive-api.ts";
+import { lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import type { Verb } from "../model/verbs.ts";

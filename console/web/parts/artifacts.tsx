@@ -1,4 +1,4 @@
-import { type ArtifactLifetime, artifactState, callerOf, describeLifetime, lifetimeOf } from "#api/artifact-expiry.ts";
+import { type ArtifactLifetime, artifactState, callerOf, describeLifetime, lifetimeOf } from "#api/artifacts/expiry.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";

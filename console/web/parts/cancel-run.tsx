@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { type ConfirmedAction, ConfirmedActions } from "./confirmed-actions.tsx";
 

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import type { FunctionMetrics } from "#api/function-api.ts";
+import type { FunctionMetrics } from "#api/functions/api.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";

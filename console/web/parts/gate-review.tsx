@@ -1,5 +1,5 @@
 import { useMemo, useState } from "preact/hooks";
-import { lookupName } from "#api/archive-api.ts";
+import { lookupName } from "#api/archive/api.ts";
 import { imageTypeOf } from "#console/previews.ts";
 import { scrollable } from "../browser/scrollable.ts";
 import { earlierJobs } from "../model/earlier-jobs.ts";

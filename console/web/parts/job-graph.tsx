@@ -1,5 +1,5 @@
-import { shownPhase } from "#api/job-times.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { shownPhase } from "#api/workflows/job-times.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { hasFailed, matrixValues } from "#sdk/workflows/failures.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
 import type { GraphJob, PlacedGraph, PlacedJob } from "../model/job-graph.ts";

@@ -1,5 +1,5 @@
 import { useEffect } from "preact/hooks";
-import { shownPhase } from "#api/job-times.ts";
+import { shownPhase } from "#api/workflows/job-times.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
 import { failuresFirst } from "../model/job-graph.ts";
 import { flatten, type JobNode } from "../model/job-tree.ts";

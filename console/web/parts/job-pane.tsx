@@ -1,10 +1,10 @@
 import { useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
-import { isFromArchive } from "#api/archive-api.ts";
-import { isInQueue, queuedMsOf, shownPhase } from "#api/job-times.ts";
+import { isFromArchive } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { isUnconfirmed } from "#api/workflow-phases.ts";
-import { stepMessage } from "#api/workflow-summary.ts";
+import { isInQueue, queuedMsOf, shownPhase } from "#api/workflows/job-times.ts";
+import { isUnconfirmed } from "#api/workflows/phases.ts";
+import { stepMessage } from "#api/workflows/summary.ts";
 import type { Permissions } from "#console/protocol.ts";
 import { matrixValues } from "#sdk/workflows/failures.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { archivable } from "#api/archive-api.ts";
+import { archivable } from "#api/archive/api.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { Watchable } from "#console/protocol.ts";
 import { pathTo } from "../browser/api.ts";

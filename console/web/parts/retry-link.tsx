@@ -1,4 +1,4 @@
-import { lookupName, retriesSelector } from "#api/archive-api.ts";
+import { lookupName, retriesSelector } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { useWorkflowRuns } from "../live/archive.ts";
 import { runPath } from "../model/paths.ts";

@@ -1,5 +1,5 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { lookupName } from "#api/archive-api.ts";
+import { lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Permissions } from "#console/protocol.ts";
 import { pathTo } from "../browser/api.ts";

@@ -1,5 +1,5 @@
 import { useMemo, useState } from "preact/hooks";
-import { isFromArchive, lookupName } from "#api/archive-api.ts";
+import { isFromArchive, lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { useGridFocus } from "../browser/grid-focus.ts";
 import { runPath } from "../model/paths.ts";

@@ -1,8 +1,8 @@
 import { useSignal } from "@preact/signals";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
-import { lookupName } from "#api/archive-api.ts";
+import { lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { RunResults } from "#console/job-results.ts";
 import { useJobResults } from "../live/job-results.ts";
 import { runOutcome } from "../model/phases.ts";

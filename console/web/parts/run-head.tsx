@@ -1,9 +1,9 @@
-import { isFromArchive, lookupName } from "#api/archive-api.ts";
+import { isFromArchive, lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { isTrial } from "#api/trials.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
-import { jobCountsOf } from "#api/workflow-summary.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { jobCountsOf } from "#api/workflows/summary.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import type { Permissions } from "#console/protocol.ts";
 import { lackOf } from "#sdk/workflows/tree-model.ts";
 import { listPath, objectPath, runPath, withQuery } from "../model/paths.ts";

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
-import type { SessionFile, SessionResult } from "#api/session-api.ts";
+import type { SessionFile, SessionResult } from "#api/sessions/api.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { withQuery } from "../model/paths.ts";

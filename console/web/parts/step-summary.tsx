@@ -1,4 +1,4 @@
-import { lookupName } from "#api/archive-api.ts";
+import { lookupName } from "#api/archive/api.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { imageTypeOf } from "#console/previews.ts";
 import { pathTo } from "../browser/api.ts";

@@ -1,4 +1,4 @@
-import { isInQueue, type JobTimes, queuedMsOf } from "#api/job-times.ts";
+import { isInQueue, type JobTimes, queuedMsOf } from "#api/workflows/job-times.ts";
 import { ticking } from "../browser/clock.ts";
 import { outage } from "../live/connection.ts";
 import { ago, lasted, localTime, span } from "../model/times.ts";

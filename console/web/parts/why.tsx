@@ -1,5 +1,5 @@
 import type { KubeObject } from "#api/meta.ts";
-import { adviceFor } from "#api/reason-advice.ts";
+import { adviceFor } from "#api/status/reason-advice.ts";
 
 interface Props {
   readonly of: { readonly phase?: string; readonly reason?: string; readonly message?: string } | undefined;

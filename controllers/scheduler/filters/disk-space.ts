@@ -1,4 +1,4 @@
-import { hasSpaceFor } from "#api/disk-space.ts";
+import { hasSpaceFor } from "#api/workspaces/disk-space.ts";
 import type { Filter, Verdict } from "../framework.ts";
 
 const tooFull: Verdict = {

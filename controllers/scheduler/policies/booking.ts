@@ -1,7 +1,7 @@
-import { restoreBytesOf } from "#api/disk-space.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import { defaultMaxBackoffMs } from "#api/runs.ts";
-import { awaitsFirstRun } from "#api/workspace-binding.ts";
+import { defaultMaxBackoffMs } from "#api/runs/spec.ts";
+import { awaitsFirstRun } from "#api/workspaces/binding.ts";
+import { restoreBytesOf } from "#api/workspaces/disk-space.ts";
 import { podKey } from "../pod-view.ts";
 import { type Booking, couldFit, type Slot } from "../slot.ts";
 import { maxUpdateWaitMs } from "../up-to-date.ts";

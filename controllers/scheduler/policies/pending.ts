@@ -1,5 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
-import { requestsOf } from "#api/runs.ts";
+import { requestsOf } from "#api/runs/spec.ts";
 import { parseTime } from "#util/time.ts";
 
 /** What to do with a Pending Run before looking for a Pod. */

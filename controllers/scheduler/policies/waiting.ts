@@ -1,4 +1,4 @@
-import type { WaitingReason } from "#api/reasons.ts";
+import type { WaitingReason } from "#api/status/reasons.ts";
 
 /** Why a Run is currently waiting. Times are monotonic. */
 export interface WaitState {

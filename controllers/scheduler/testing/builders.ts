@@ -1,9 +1,9 @@
-import { agentVersions } from "#api/agent-version.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run, RunSpec, RunStatus } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { annotations, apiVersion, labels } from "#api/labels.ts";
-import type { Amounts } from "#api/quantity.ts";
+import { agentVersions } from "#api/runtimes/agent-version.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import type { Labels } from "../label-selector.ts";
 import { type Availability, type PodView, podKey } from "../pod-view.ts";

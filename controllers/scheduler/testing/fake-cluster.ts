@@ -3,7 +3,7 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";

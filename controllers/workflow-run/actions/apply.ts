@@ -1,6 +1,6 @@
 import { reopensRun, type WorkflowAction, type WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { ActionHistoryEntry, AppliedAction } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { rejectionOf } from "#controllers/workflow-action/index.ts";
 import { step, type TakenTransition } from "#machines/lib/settle.ts";
 import { clip } from "#machines/lib/text.ts";

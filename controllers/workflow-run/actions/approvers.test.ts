@@ -1,9 +1,9 @@
 /** Tests gates with approvers, and the record of who acted. The objects have the identities that admission would record. */
 
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { unknownUser } from "#api/identity.ts";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { maxActionHistory, maxInputAuthors, type WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { unknownUser } from "#api/kubernetes/identity.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { createWorkflowSchedule } from "#controllers/workflow-schedule/controller.ts";

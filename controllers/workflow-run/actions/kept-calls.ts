@@ -1,7 +1,7 @@
 /** Finds the child WorkflowRuns that a Retry would keep, together with their successful jobs. */
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import { passesRunAttempt, usesInputs } from "#workflows/input-use.ts";
 import { callOf, type WorkflowPlan } from "#workflows/plan.ts";

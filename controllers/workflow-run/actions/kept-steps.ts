@@ -1,7 +1,7 @@
 /** Finds the steps that a Retry from the failed step would keep. */
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
-import { savedArchive } from "#api/workspace-save.ts";
+import { savedArchive } from "#api/workspaces/save.ts";
 import type { KeptSteps } from "#machines/job/status.ts";
 import { newStep } from "#machines/step/machine.ts";
 import { isBad } from "#machines/work/derive.ts";

@@ -1,4 +1,4 @@
-import { batchEntry } from "#api/batches.ts";
+import { batchEntry } from "#api/batches/children.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { LastAttempt } from "#machines/workflow-action/facts.ts";
 import type { workflowActionMachine } from "#machines/workflow-action/machine.ts";

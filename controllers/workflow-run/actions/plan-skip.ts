@@ -1,7 +1,8 @@
 /** Selects the jobs that a Skip ends, and the jobs that run after them. */
-import { describeCreator } from "#api/action-creator.ts";
+
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { describeCreator } from "#api/workflows/action-creator.ts";
 import { isBad } from "#machines/work/derive.ts";
 import { usesOutputs } from "#workflows/input-use.ts";
 import { matchesNode, type NodeFieldSelector } from "#workflows/node-field-selector.ts";

@@ -1,9 +1,9 @@
 /** Tests which WorkflowActions are applied, who may approve a gate, and what the run records about both. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { unknownUser } from "#api/identity.ts";
 import type { StepSpec } from "#api/kinds/job.ts";
 import { maxActionHistory, maxInputAuthors } from "#api/kinds/workflow-run.ts";
+import { unknownUser } from "#api/kubernetes/identity.ts";
 import { annotations } from "#api/labels.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { addToActionHistory } from "#machines/workflow-run/action-history.ts";

@@ -1,4 +1,4 @@
-import { lifetimeOf, recordExpiry } from "#api/artifact-expiry.ts";
+import { lifetimeOf, recordExpiry } from "#api/artifacts/expiry.ts";
 import { type Settled, step } from "#machines/lib/settle.ts";
 import { type WorkflowRunEvent, type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { withChangeNotice } from "#workflows/change-notice.ts";

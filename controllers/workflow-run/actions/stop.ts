@@ -1,4 +1,4 @@
-import { describeCreator } from "#api/action-creator.ts";
+import { describeCreator } from "#api/workflows/action-creator.ts";
 import { step } from "#machines/lib/settle.ts";
 import { workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { sendToGates } from "./gates.ts";

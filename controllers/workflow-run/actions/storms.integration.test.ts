@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { createInformer } from "#kube/informer.ts";
 import type { Random } from "#system/ports.ts";
 import { silentLogger } from "#system/silent-logger.ts";

@@ -1,6 +1,7 @@
 /** Finds the reopened jobs that may keep part of their work. */
-import { sourceJobId } from "#api/git-source.ts";
+
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { sourceJobId } from "#api/sources/git.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import { usesCommit } from "#workflows/input-use.ts";
 import { instanceKey } from "#workflows/matrix.ts";

@@ -1,12 +1,12 @@
-import { groupsAnnotation } from "#api/concurrency-groups.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { type Run, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { type KubeObject, keyOf, type New, type NewMeta } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
-import { boundOf } from "#api/schema.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
+import { boundOf } from "#api/schema/kind.ts";
+import { groupsAnnotation } from "#api/workflows/concurrency-groups.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";

@@ -1,5 +1,5 @@
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { workspaceDueTime } from "#machines/job/retry.ts";
 import { workspaceNameOf } from "../job/workspace.ts";
 import { calledRunName } from "../run/family.ts";

@@ -2,7 +2,7 @@
  * Finds members of concurrency groups that wait for each other. The slots of `parallelism` and `max-parallel` are never part of such
  * a cycle, because a job gets them before it joins its group.
  */
-import { isTrial } from "#api/trials.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { lowestLimit } from "#machines/concurrency/group.ts";
 import { byAge, idOf, type Member } from "./members.ts";
 

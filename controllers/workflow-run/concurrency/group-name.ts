@@ -1,5 +1,5 @@
 import { ConcurrencyStatus } from "#api/kinds/workflow-run.ts";
-import { boundOf } from "#api/schema.ts";
+import { boundOf } from "#api/schema/kind.ts";
 import { hash8 } from "#util/hash.ts";
 
 /** The maximum length of a group's name. */

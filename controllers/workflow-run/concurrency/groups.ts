@@ -1,8 +1,8 @@
 /** Observes the members of each concurrency group, across WorkflowRuns. */
 
-import { inheritedGroups } from "#api/concurrency-groups.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
+import { inheritedGroups } from "#api/workflows/concurrency-groups.ts";
 import { groupsOf, type Informers } from "#controllers/informers.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { admittedOf, limitersOf } from "#machines/concurrency/group.ts";

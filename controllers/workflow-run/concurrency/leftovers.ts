@@ -1,8 +1,8 @@
 /** Finds work that can still be executing after its run or job has left a concurrency group, usually because of a deletion. */
 
-import { longestGracePeriod } from "#api/grace-period.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { isTerminal } from "#api/runs.ts";
+import { longestGracePeriod } from "#api/runs/grace-period.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { executionGroups, type Informers } from "#controllers/informers.ts";
 import type { Informer } from "#kube/informer.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";

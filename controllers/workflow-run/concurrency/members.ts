@@ -1,7 +1,7 @@
-import { inheritedGroups } from "#api/concurrency-groups.ts";
 import type { ConcurrencyStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { inheritedGroups } from "#api/workflows/concurrency-groups.ts";
 import { parseTime } from "#util/time.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import type { Family } from "../run/family.ts";

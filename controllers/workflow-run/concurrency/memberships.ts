@@ -6,7 +6,7 @@ import {
   type WorkflowRunStatus,
 } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import {
   concurrencyMachine,
   concurrencyStatus,

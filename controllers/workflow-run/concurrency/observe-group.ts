@@ -1,4 +1,4 @@
-import { isTrial } from "#api/trials.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import type { GroupFacts, GroupMember, PreviousWork } from "#machines/concurrency/group.ts";
 import type { concurrencyMachine } from "#machines/concurrency/machine.ts";
 import type { Observers } from "#machines/lib/observe.ts";

@@ -1,7 +1,8 @@
 /** A controller does not know which Runs were deleted just before it started, so it looks for the Runtimes they could have used. */
-import { gracePeriodBounds, longestGracePeriod } from "#api/grace-period.ts";
+
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
+import { gracePeriodBounds, longestGracePeriod } from "#api/runs/grace-period.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { exitMs } from "#machines/concurrency/group.ts";
 import type { Clock } from "#system/ports.ts";

@@ -1,5 +1,5 @@
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { StopRequest } from "#machines/job/cancel.ts";
 import { hasFreeSlot, type Slots } from "#machines/job/start.ts";
 import type { WorkflowRunEvent } from "#machines/workflow-run/machine.ts";

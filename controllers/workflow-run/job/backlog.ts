@@ -5,8 +5,8 @@
 
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
-import { autoscalingOf } from "#api/runtimes.ts";
-import { awaitsFirstRun } from "#api/workspace-binding.ts";
+import { autoscalingOf } from "#api/runtimes/spec.ts";
+import { awaitsFirstRun } from "#api/workspaces/binding.ts";
 import { type ReconcileTime, reconcileTime } from "#kube/reconcile-time.ts";
 import { maxBacklog } from "#machines/job/setup.ts";
 import { isActive } from "#machines/work/derive.ts";

@@ -1,11 +1,11 @@
 /** The child of a job with `batch`. */
 
-import { hasBatchEnded } from "#api/batches.ts";
-import { listOfText } from "#api/item-text.ts";
+import { hasBatchEnded } from "#api/batches/children.ts";
+import { listOfText } from "#api/batches/item-text.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Items } from "#api/kinds/chunk.ts";
 import { batches } from "#api/resources.ts";
-import { whyNeverFits } from "#api/runtimes.ts";
+import { whyNeverFits } from "#api/runtimes/spec.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import type { ChildProgress } from "#machines/job-workflow/machine.ts";
 import { resolveReference } from "#workflows/artifacts.ts";

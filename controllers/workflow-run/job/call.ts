@@ -1,7 +1,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import type { FailureCause } from "#api/runs.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import type { FailureCause } from "#api/runs/spec.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { firstFailure, isBad, wasInterrupted } from "#machines/work/derive.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { jsonEqual } from "#util/json.ts";

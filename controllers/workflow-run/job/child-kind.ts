@@ -1,7 +1,7 @@
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { KubeObject, New } from "#api/meta.ts";
 import type { OwnResource } from "#api/resources.ts";
-import type { FailureCause } from "#api/runs.ts";
+import type { FailureCause } from "#api/runs/spec.ts";
 import type { Informers } from "#controllers/informers.ts";
 import type { Informer } from "#kube/informer.ts";
 import type { JobFields } from "#machines/job/status.ts";

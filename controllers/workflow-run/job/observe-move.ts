@@ -1,5 +1,5 @@
-import { isDedicated } from "#api/workspace-pod.ts";
-import { holdsRuns } from "#api/workspace-save.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
+import { holdsRuns } from "#api/workspaces/save.ts";
 import type { jobMachine } from "#machines/job/machine.ts";
 import { releaseAfterMs } from "#machines/job/move.ts";
 import type { Observers } from "#machines/lib/observe.ts";

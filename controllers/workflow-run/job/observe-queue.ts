@@ -1,10 +1,11 @@
 /** Reports what a job is waiting for while it has no capacity on a Pod. */
-import { deadlineOf } from "#api/job-times.ts";
+
 import type { Run } from "#api/kinds/run.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { installMsOf, isInstalling } from "#api/runs.ts";
-import { whyNeverFits } from "#api/runtimes.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
+import { installMsOf, isInstalling } from "#api/runs/spec.ts";
+import { whyNeverFits } from "#api/runtimes/spec.ts";
+import { deadlineOf } from "#api/workflows/job-times.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
 import { pausesTimeout, type QueueFacts } from "#machines/job/queue.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import { isActive } from "#machines/work/derive.ts";

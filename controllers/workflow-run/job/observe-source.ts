@@ -1,7 +1,7 @@
 /** Reports what the Git source of a workflow means for the start of a job. */
 
-import { maxGitSources, sourceJobId } from "#api/git-source.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { maxGitSources, sourceJobId } from "#api/sources/git.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { notSucceeded } from "#machines/lib/text.ts";
 import { evaluateGit, fetchedFor } from "#workflows/git/fetched.ts";
 import { requiresCommit } from "#workflows/git/requires-commit.ts";

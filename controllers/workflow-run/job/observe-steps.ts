@@ -1,6 +1,6 @@
-import { deadlineOf } from "#api/job-times.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
+import { deadlineOf } from "#api/workflows/job-times.ts";
 import type { jobMachine } from "#machines/job/machine.ts";
 import { workspaceDueTime } from "#machines/job/retry.ts";
 import type { JobFields } from "#machines/job/status.ts";

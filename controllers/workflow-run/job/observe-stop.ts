@@ -1,8 +1,8 @@
 /** The facts that every kind of job reports when it must stop, or when it fails. */
 
-import { deadlineOf } from "#api/job-times.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { deadlineOf } from "#api/workflows/job-times.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { type CancelFacts, requestOnceReady, type StopRequest } from "#machines/job/cancel.ts";
 import { newJob } from "#machines/job/machine.ts";

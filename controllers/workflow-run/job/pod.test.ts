@@ -4,7 +4,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { createPersistentWorkspace } from "#controllers/persistent-workspace/index.ts";
 import { reservationOf } from "#controllers/pods.ts";
 import { createRuntimePool } from "#controllers/runtime-pool/index.ts";

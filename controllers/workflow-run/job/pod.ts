@@ -1,7 +1,7 @@
 /** Decides whether a job gets a dedicated Pod, and which containers and size that Pod has. */
 
 import type { WorkspacePod } from "#api/kinds/persistent-workspace.ts";
-import { podPorts } from "#api/pod-layout.ts";
+import { podPorts } from "#api/runtimes/pod-layout.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { chainOf } from "#workflows/plan.ts";
 import { evaluateRequests } from "#workflows/resources.ts";

@@ -3,8 +3,8 @@
 import type { Limits } from "#api/kinds/limits.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { amountOf, type Quantities } from "#api/quantity.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
+import { amountOf, type Quantities } from "#api/kubernetes/quantity.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
 import { noStepEnded } from "#machines/work/derive.ts";
 import { type BatchWork, chainOf } from "#workflows/plan.ts";
 import { evaluateRequests } from "#workflows/resources.ts";

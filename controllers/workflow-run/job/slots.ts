@@ -1,5 +1,5 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { isActive } from "#machines/work/derive.ts";
 import type { GroupMemberships } from "../concurrency/memberships.ts";
 

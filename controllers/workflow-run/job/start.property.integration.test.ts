@@ -2,9 +2,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
-import { podPorts } from "#api/pod-layout.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
+import { podPorts } from "#api/runtimes/pod-layout.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
 import { containing, invalid } from "#test/model/situations/job-objects.ts";
 import { type ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
 import { forAllInWorld } from "#test/support/world-property.ts";

@@ -3,8 +3,8 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import { isDedicated } from "#api/workspace-pod.ts";
-import { pendingSave, savedArchive } from "#api/workspace-save.ts";
+import { isDedicated } from "#api/workspaces/pod.ts";
+import { pendingSave, savedArchive } from "#api/workspaces/save.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import { serviceCrash } from "#machines/persistent-workspace/status.ts";
 import { hasNamesLeft } from "#machines/step/status.ts";

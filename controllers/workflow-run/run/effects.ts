@@ -1,5 +1,5 @@
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { WorkflowRunEffect } from "#machines/workflow-run/machine.ts";
 import type { EffectOfJob } from "../job/advance-jobs.ts";
 

@@ -2,7 +2,7 @@ import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Informers } from "#controllers/informers.ts";
 import type { Reopening } from "#machines/job/status.ts";
 import { isActive } from "#machines/work/derive.ts";

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { gitSourceArtifact } from "#api/git-source.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { gitSourceArtifact } from "#api/sources/git.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 
 const named = (name: string) => ({ metadata: { name, namespace } });

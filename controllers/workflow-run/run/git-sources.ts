@@ -3,9 +3,10 @@
  * the first result for each declaration, and never changes an entry. A called run offers its result in its own
  * `status.gitSources`, and then takes the entry of the top-level run, so parallel fetches cannot disagree.
  */
-import { gitSourceArtifact, maxGitSources, sourceJobId } from "#api/git-source.ts";
+
 import type { FetchedSource } from "#api/kinds/git-source.ts";
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { gitSourceArtifact, maxGitSources, sourceJobId } from "#api/sources/git.ts";
 import { jsonEqual } from "#util/json.ts";
 import { commitConflict, evaluateGit, findFetched, type GitStatus } from "#workflows/git/fetched.ts";
 import { callOf, type FetchWork, type WorkflowPlan } from "#workflows/plan.ts";

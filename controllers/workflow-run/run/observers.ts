@@ -1,7 +1,7 @@
-import { sourceJobId } from "#api/git-source.ts";
-import { deadlineOf } from "#api/job-times.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { replacedAt } from "#api/replaced-run.ts";
+import { sourceJobId } from "#api/sources/git.ts";
+import { deadlineOf } from "#api/workflows/job-times.ts";
+import { replacedAt } from "#api/workflows/replaced-run.ts";
 import { nextEvent, type Observers } from "#machines/lib/observe.ts";
 import { sumOfJobs } from "#machines/work/derive.ts";
 import { restoreWorkflowRun, type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run/machine.ts";

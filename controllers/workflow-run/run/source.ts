@@ -4,7 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { snapshotName } from "#api/names.ts";
 import { actions, workflowRuns, workflows } from "#api/resources.ts";
-import { isTrial } from "#api/trials.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";

@@ -1,6 +1,6 @@
-import { summarizeExit } from "#api/exit-message.ts";
 import type { JobStatus, StepStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { summarizeExit } from "#api/logs/exit-message.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { pagesOf } from "#kube/job-details.ts";
 import { once } from "#util/once.ts";
 import { clip } from "#util/text.ts";

@@ -1,7 +1,8 @@
 /** Decides when the jobs of a run move out of its status, and how their changes are divided into pages. */
-import { changesBetween, type JobStatuses } from "#api/job-changes.ts";
+
 import { maxJobPages, maxListedJobs, type WorkflowRun, type WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { changesBetween, type JobStatuses } from "#api/workflows/job-changes.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { type JobPage, jobsAfter } from "#kube/job-details.ts";
 import { stableJson } from "#util/json.ts";
 import { planOf } from "#workflows/matrix.ts";

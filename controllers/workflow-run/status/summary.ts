@@ -1,7 +1,8 @@
 /** Builds the `status.jobs` of a large run, for the readers that do not load its pages. */
-import type { JobStatuses } from "#api/job-changes.ts";
+
 import { type JobStatus, maxListedJobs } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import type { JobStatuses } from "#api/workflows/job-changes.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { runUidOf } from "#stores/location.ts";
 import { withoutUndefined } from "#util/json.ts";
 import { clip } from "#util/text.ts";

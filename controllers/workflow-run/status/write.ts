@@ -1,9 +1,9 @@
-import { pageName } from "#api/job-changes.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { withStatus } from "#api/status.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { withStatus } from "#api/status/with-status.ts";
+import { pageName } from "#api/workflows/job-changes.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { nextPage, pagesOf, withPages } from "#kube/job-details.ts";
 import type { Client } from "#kube/resource.ts";

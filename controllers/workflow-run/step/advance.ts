@@ -2,7 +2,7 @@
 
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle, settleWith } from "#machines/lib/settle.ts";
 import { restoreStep, type StepEffect, stepMachine, stepStatus } from "#machines/step/machine.ts";

@@ -1,5 +1,5 @@
-import { gracePeriodOf } from "#api/grace-period.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
+import { gracePeriodOf } from "#api/runs/grace-period.ts";
 import { isCancelReason } from "#machines/job/status.ts";
 import { runsAsCleanup, type StepCancelFacts } from "#machines/step/cancel.ts";
 import type { StoppingParent, SuspensionEvent } from "#machines/work/cleanup.ts";

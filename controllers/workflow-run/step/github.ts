@@ -1,10 +1,10 @@
 /** The controller's side of the steps that the GitHub step runner executes. */
 
-import { artifactState, lifetimeOf } from "#api/artifact-expiry.ts";
-import { gitSourceArtifact } from "#api/git-source.ts";
+import { artifactState, lifetimeOf } from "#api/artifacts/expiry.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { workflowSecrets } from "#api/labels.ts";
+import { gitSourceArtifact } from "#api/sources/git.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { scriptVariables } from "#workflows/env.ts";

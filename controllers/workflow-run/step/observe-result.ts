@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { type JobStatus, maxJobArtifacts } from "#api/kinds/workflow-run.ts";
-import type { RunFailureReason } from "#api/reasons.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import type { RunFailureReason } from "#api/status/reasons.ts";
 import type { StepEvent } from "#machines/step/machine.ts";
 import type { RunEnd } from "#machines/step/status.ts";
 import type { StepPlan } from "#workflows/plan.ts";

@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
-import { isInstalling } from "#api/runs.ts";
-import { whyNeverFits } from "#api/runtimes.ts";
+import { isInstalling } from "#api/runs/spec.ts";
+import { whyNeverFits } from "#api/runtimes/spec.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { StepEvent, stepMachine } from "#machines/step/machine.ts";
 import { cannotStartReasons, hasNamesLeft, type StepFields } from "#machines/step/status.ts";

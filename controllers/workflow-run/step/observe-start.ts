@@ -1,5 +1,5 @@
-import { deadlineOf } from "#api/job-times.ts";
-import { quotedStepName } from "#api/step-title.ts";
+import { deadlineOf } from "#api/workflows/job-times.ts";
+import { quotedStepName } from "#api/workflows/step-title.ts";
 import { requestOnceReady } from "#machines/job/cancel.ts";
 import type { StepStartFacts } from "#machines/step/start.ts";
 import { isBad } from "#machines/work/derive.ts";

@@ -1,6 +1,6 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { pendingRestore, pendingSave, retriedError } from "#api/workspace-save.ts";
+import { pendingRestore, pendingSave, retriedError } from "#api/workspaces/save.ts";
 
 const full = "the job's Pod is full";
 const unplaced = "the job's workspace is not bound to a Pod yet";

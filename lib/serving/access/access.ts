@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { group, version } from "#api/labels.ts";
-import { sessionsGroup, sessionsVersion } from "#api/session-api.ts";
+import { sessionsGroup, sessionsVersion } from "#api/sessions/api.ts";
 import { reviewAccess } from "#kube/access-review.ts";
 import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";

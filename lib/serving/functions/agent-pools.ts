@@ -3,7 +3,7 @@
 import type { Socket } from "node:net";
 import { type Dispatcher, Pool } from "undici";
 import type { AgentLink, AgentPod } from "#agent-link/port.ts";
-import { defaultCallMs } from "#api/gateway-api.ts";
+import { defaultCallMs } from "#api/gateway/api.ts";
 import type { Clock } from "#system/ports.ts";
 import type { FunctionEndpoint } from "./endpoints.ts";
 

@@ -1,4 +1,4 @@
-import type { FunctionMetrics } from "#api/function-api.ts";
+import type { FunctionMetrics } from "#api/functions/api.ts";
 import { configMaps } from "#kube/builtin.ts";
 import type { Metric, Sample, Shown } from "#process/metrics.ts";
 import { seconds } from "#process/registry.ts";

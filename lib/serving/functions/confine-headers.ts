@@ -1,5 +1,5 @@
 /** All functions share the gateway's origin. The gateway enforces these rules itself, because a Pod can have an older agent. */
-import { appCookiePrefix, isOriginWide, sandboxPolicy } from "#api/function-api.ts";
+import { appCookiePrefix, isOriginWide, sandboxPolicy } from "#api/functions/api.ts";
 import type { ResponseHeaders } from "./forward-response.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { demandValidMs } from "#api/function-demand.ts";
+import { demandValidMs } from "#api/functions/demand.ts";
 import { type Clock, sleep } from "#system/ports.ts";
 import type { ReportWriter } from "./report-writer.ts";
 
@@ -9,7 +9,7 @@ const minIntervalMs = 50;
 /** A report that has not changed is repeated at this interval. */
 const refreshMs = demandValidMs / 3;
 
-/** Reports the calls in flight to the controller, which scales Functions by them. See `api/function-demand.ts`. */
+/** Reports the calls in flight to the controller, which scales Functions by them. See `api/functions/demand.ts`. */
 export class DemandReporter {
   readonly #clock: Clock;
   readonly #writer: Pick<ReportWriter, "write">;

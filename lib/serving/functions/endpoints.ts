@@ -1,13 +1,13 @@
 import { Type } from "@sinclair/typebox";
 import { type AgentPod, servingAgent } from "#agent-link/port.ts";
-import { type Infer, Model, Text } from "#api/contract.ts";
-import { acceptsCalls, controllingFunction } from "#api/functions.ts";
+import { acceptsCalls, controllingFunction } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { group } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
 import { functions, runs } from "#api/resources.ts";
-import { Time } from "#api/schema.ts";
+import { type Infer, Model, Text } from "#api/schema/contract.ts";
+import { Time } from "#api/schema/kind.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client, KubeDeps } from "#kube/resource.ts";

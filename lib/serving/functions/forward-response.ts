@@ -1,6 +1,6 @@
 import type { FastifyReply } from "fastify";
 import type { Dispatcher } from "undici";
-import { failureHeader } from "#api/gateway-api.ts";
+import { failureHeader } from "#api/gateway/api.ts";
 import type { ApiStatus } from "#api/meta.ts";
 
 export type ResponseHeaders = Readonly<Record<string, string | string[] | undefined>>;

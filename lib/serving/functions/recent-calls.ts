@@ -2,7 +2,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
-import type { FunctionMetrics } from "#api/function-api.ts";
+import type { FunctionMetrics } from "#api/functions/api.ts";
 import { parseJson } from "#util/json.ts";
 
 const windowMinutes = 5;

@@ -1,11 +1,11 @@
 import type { FastifyReply } from "fastify";
 import type { AgentLink, Installation } from "#agent-link/port.ts";
-import { causes } from "#api/causes.ts";
-import { findCondition } from "#api/conditions.ts";
-import { noReplicaReady } from "#api/function-api.ts";
-import { demandRef, localInstallation } from "#api/function-demand.ts";
-import { scalingOf } from "#api/functions.ts";
+import { noReplicaReady } from "#api/functions/api.ts";
+import { demandRef, localInstallation } from "#api/functions/demand.ts";
+import { scalingOf } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
+import { causes } from "#api/status/causes.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { type Clock, sleep } from "#system/ports.ts";
 import { formatDuration, parseDuration } from "#util/duration.ts";

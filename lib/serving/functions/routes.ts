@@ -1,9 +1,9 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { Text } from "#api/contract.ts";
-import { appCookiePrefix, appHeaders } from "#api/function-api.ts";
-import { framingHeader } from "#api/function-stream.ts";
-import { callIdHeader } from "#api/gateway-api.ts";
+import { appCookiePrefix, appHeaders } from "#api/functions/api.ts";
+import { framingHeader } from "#api/functions/stream.ts";
+import { callIdHeader } from "#api/gateway/api.ts";
+import { Text } from "#api/schema/contract.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { announcedBytes } from "#process/byte-budget.ts";
 import { addRoute } from "#process/routes.ts";

@@ -1,4 +1,4 @@
-import { podPaths, podVolumes } from "#api/pod-layout.ts";
+import { podPaths, podVolumes } from "#api/runtimes/pod-layout.ts";
 import type { StoreDescriptor } from "../descriptor.ts";
 
 /** A directory on a volume that Pods share. */

@@ -9,7 +9,7 @@ import {
   paginateListObjectsV2,
   type S3Client,
 } from "@aws-sdk/client-s3";
-import { prefixOf } from "#api/store-location.ts";
+import { prefixOf } from "#api/artifacts/store-location.ts";
 import { collecting } from "#util/garbage-collection.ts";
 import type { Measured } from "../measure.ts";
 import type { PutOptions } from "../port.ts";

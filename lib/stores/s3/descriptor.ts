@@ -1,7 +1,7 @@
+import { prefixOf } from "#api/artifacts/store-location.ts";
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
-import { podPaths, podVolumes } from "#api/pod-layout.ts";
-import { prefixOf } from "#api/store-location.ts";
+import { podPaths, podVolumes } from "#api/runtimes/pod-layout.ts";
 import { stableJson } from "#util/json.ts";
 import type { StoreDescriptor } from "../descriptor.ts";
 

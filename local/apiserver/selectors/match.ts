@@ -1,5 +1,5 @@
-import { parseFieldSelector } from "#api/field-selector.ts";
-import { parseLabelSelector, SelectorError } from "#api/label-selector.ts";
+import { parseFieldSelector } from "#api/kubernetes/field-selector.ts";
+import { parseLabelSelector, SelectorError } from "#api/kubernetes/label-selector.ts";
 import { badRequest } from "../errors.ts";
 import type { Kind, StoredObject } from "../types.ts";
 

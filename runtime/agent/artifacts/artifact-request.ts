@@ -1,5 +1,5 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { checkArtifactName } from "#api/paths.ts";
+import { checkArtifactName } from "#api/validation/paths.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { isRunUid } from "#stores/location.ts";
 import { tryOrUndefined } from "#util/fallback.ts";

@@ -1,13 +1,13 @@
-import { maxReviewedEntries, type ReferenceReview, referenceReviewsPath } from "#api/archive-references.ts";
-import { callerOf } from "#api/artifact-expiry.ts";
+import { maxReviewedEntries, type ReferenceReview, referenceReviewsPath } from "#api/archive/references.ts";
+import { callerOf } from "#api/artifacts/expiry.ts";
 import { type KindRecord, kindRecords, type StoredReferences } from "#api/kind-records.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { isRestored } from "#api/kubernetes/restored.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { snapshotName } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { isRestored } from "#api/restored.ts";
-import { snapshotSources } from "#api/source-references.ts";
+import { snapshotSources } from "#api/sources/references.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { loadJobDetails } from "#kube/job-details.ts";

@@ -3,7 +3,7 @@
 import { readdir, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { podContainers } from "#api/pod-layout.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 import { lastTermination } from "../attempts/last-end.ts";
 import type { AgentDeps, Collections } from "../deps.ts";

@@ -1,5 +1,5 @@
-import { maxReviewedEntries, type ReferenceReview, referenceReviewsPath } from "#api/archive-references.ts";
-import { type ArtifactLifetime, callerOf, lifetimeOf } from "#api/artifact-expiry.ts";
+import { maxReviewedEntries, type ReferenceReview, referenceReviewsPath } from "#api/archive/references.ts";
+import { type ArtifactLifetime, callerOf, lifetimeOf } from "#api/artifacts/expiry.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";

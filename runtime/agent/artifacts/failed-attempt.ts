@@ -1,6 +1,7 @@
 /** Decides what happens to the artifacts of an attempt that did not succeed. */
-import type { RunFailureReason } from "#api/reasons.ts";
-import { isRetried, modeOf, withExcused } from "#api/runs.ts";
+
+import { isRetried, modeOf, withExcused } from "#api/runs/spec.ts";
+import type { RunFailureReason } from "#api/status/reasons.ts";
 import { hasNoResults } from "#files/runs.ts";
 import type { AttemptOutcome } from "#machines/attempt/outcome.ts";
 import { keepUnstored, unstoredDirectory } from "#runtime/artifacts/unstored.ts";

@@ -1,8 +1,8 @@
-import { secondsPerDay } from "#api/artifact-retention.ts";
-import { initialInputOf } from "#api/initial-input.ts";
+import { initialInputOf } from "#api/artifacts/initial-input.ts";
+import { secondsPerDay } from "#api/artifacts/retention.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { deadlineOf, silenceMs } from "#api/runs.ts";
+import { deadlineOf, silenceMs } from "#api/runs/spec.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import type { AttemptOutcome } from "#machines/attempt/outcome.ts";

@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
-import { killDeadlineOf } from "#api/pausing.ts";
-import type { Amounts } from "#api/quantity.ts";
-import { isTerminal, requestsOf } from "#api/runs.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
+import { isTerminal, requestsOf } from "#api/runs/spec.ts";
+import { killDeadlineOf } from "#api/sessions/pausing.ts";
 import { removePausedRun, removeRun } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
 import type { Interruption } from "#machines/attempt/events.ts";

@@ -2,7 +2,7 @@ import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { RunUsage } from "#api/kinds/limits.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
-import { type Retry, retryOf } from "#api/runs.ts";
+import { type Retry, retryOf } from "#api/runs/spec.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { Breach, ExecutionId, ExecutorHealth } from "#runtime/executor-client.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";

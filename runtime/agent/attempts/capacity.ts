@@ -1,4 +1,4 @@
-import { type Amounts, formatAmount } from "#api/quantity.ts";
+import { type Amounts, formatAmount } from "#api/kubernetes/quantity.ts";
 
 /** Describes the resource that is too scarce for one more request. Returns undefined if the request fits. */
 export function fits(capacity: Amounts, used: readonly Amounts[], request: Amounts): string | undefined {

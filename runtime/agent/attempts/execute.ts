@@ -1,10 +1,10 @@
 import { constants } from "node:os";
 import { posix } from "node:path";
-import { retentionDirectory } from "#api/artifact-retention.ts";
-import { initialInputOf } from "#api/initial-input.ts";
+import { initialInputOf } from "#api/artifacts/initial-input.ts";
+import { retentionDirectory } from "#api/artifacts/retention.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { limitAmounts } from "#api/limits.ts";
-import { podContainers } from "#api/pod-layout.ts";
+import { limitAmounts } from "#api/runs/limits.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { sharesIn } from "#runtime/agent/sharing/background.ts";
 import {

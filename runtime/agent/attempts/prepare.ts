@@ -1,11 +1,11 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { reservedDirectory, withoutDotPrefix } from "#api/paths.ts";
-import type { RunFailureReason } from "#api/reasons.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
-import { modeOf } from "#api/runs.ts";
-import { isTree } from "#api/source.ts";
-import { pendingRestore, pendingSave } from "#api/workspace-save.ts";
+import { modeOf } from "#api/runs/spec.ts";
+import { isTree } from "#api/sources/folder.ts";
+import type { RunFailureReason } from "#api/status/reasons.ts";
+import { reservedDirectory, withoutDotPrefix } from "#api/validation/paths.ts";
+import { pendingRestore, pendingSave } from "#api/workspaces/save.ts";
 import { type RunLayout, runLayout, type WorkspaceLayout } from "#files/layout.ts";
 import { prepareRun } from "#files/runs.ts";
 import { linkIntoUserWorkspace } from "#files/user-workspace.ts";

@@ -1,8 +1,8 @@
 import type { Run } from "#api/kinds/run.ts";
-import { withKstatus } from "#api/kstatus.ts";
 import { runs } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
-import { withStatus } from "#api/status.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { withKstatus } from "#api/status/kstatus.ts";
+import { withStatus } from "#api/status/with-status.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isConflict, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 import { withHistory } from "#machines/lib/history.ts";

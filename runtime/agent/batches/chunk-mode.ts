@@ -1,12 +1,12 @@
 /** Connects the runner of a chunk to its attempt. The agent knows the chunk's items, but nothing about the rest of the Batch. */
 
-import { controllingBatch, firstSegmentOf } from "#api/batches.ts";
-import { initialInputOf } from "#api/initial-input.ts";
+import { initialInputOf } from "#api/artifacts/initial-input.ts";
+import { controllingBatch, firstSegmentOf } from "#api/batches/children.ts";
+import { unpackIndexes } from "#api/batches/packed-indexes.ts";
 import type { ChunkReport, ChunkSpec } from "#api/kinds/chunk.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { unpackIndexes } from "#api/packed-indexes.ts";
-import type { RunFailureReason } from "#api/reasons.ts";
-import { isTree } from "#api/source.ts";
+import { isTree } from "#api/sources/folder.ts";
+import type { RunFailureReason } from "#api/status/reasons.ts";
 import { isFilesError } from "#files/port.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { type ExecuteRequest, ExecutionNotFoundError } from "#runtime/executor-client.ts";

@@ -1,6 +1,6 @@
-import { firstSegmentOf } from "#api/batches.ts";
+import { firstSegmentOf } from "#api/batches/children.ts";
+import { packIndexes } from "#api/batches/packed-indexes.ts";
 import type { ChunkReport, ChunkSpec } from "#api/kinds/chunk.ts";
-import { packIndexes } from "#api/packed-indexes.ts";
 import type { Segment } from "#stores/batch-results.ts";
 import { sleep } from "#system/ports.ts";
 import { exponentialDelay } from "#util/backoff.ts";

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
-import { packIndexes } from "#api/packed-indexes.ts";
+import { packIndexes } from "#api/batches/packed-indexes.ts";
 import { tarHeader } from "#files/tar-header.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { putSegment } from "#stores/batch-results.ts";

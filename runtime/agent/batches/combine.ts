@@ -1,9 +1,9 @@
 /** Stores the results and the files of all items of a Batch as two ordinary artifacts. */
 import { createHash } from "node:crypto";
 import { constants, createGzip } from "node:zlib";
-import { maxArtifactPathBytes } from "#api/batch-limits.ts";
-import { batchEntry } from "#api/batches.ts";
-import { ClaimedPaths } from "#api/claimed-paths.ts";
+import { batchEntry } from "#api/batches/children.ts";
+import { ClaimedPaths } from "#api/batches/claimed-paths.ts";
+import { maxArtifactPathBytes } from "#api/batches/limits.ts";
 import type { ItemFile, ItemResult } from "#api/gateway/batches.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ChunkSpec } from "#api/kinds/chunk.ts";

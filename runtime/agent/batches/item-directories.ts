@@ -1,9 +1,9 @@
 /** Gives each item a separate working directory with its input file, and stores the files that the item leaves there. */
 
 import { createHash } from "node:crypto";
-import { maxItemEntries, maxItemPathBytes } from "#api/batch-limits.ts";
+import type { UploadRef } from "#api/artifacts/upload-api.ts";
+import { maxItemEntries, maxItemPathBytes } from "#api/batches/limits.ts";
 import type { ItemFile } from "#api/gateway/batches.ts";
-import type { UploadRef } from "#api/upload-api.ts";
 import type { Files } from "#files/port.ts";
 import type { ReserveSpace } from "#files/space.ts";
 import { BlockReader } from "#runtime/artifacts/block-reader.ts";

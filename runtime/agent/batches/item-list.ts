@@ -1,9 +1,9 @@
 /** Finds the items of a chunk. */
 
-import { maxItemBytes } from "#api/batch-limits.ts";
-import { linesOf } from "#api/batches.ts";
+import type { UploadRef } from "#api/artifacts/upload-api.ts";
+import { linesOf } from "#api/batches/children.ts";
+import { maxItemBytes } from "#api/batches/limits.ts";
 import type { Items } from "#api/kinds/chunk.ts";
-import type { UploadRef } from "#api/upload-api.ts";
 import { ArtifactInvalidError, type ArtifactStore, type OpenedArtifact } from "#stores/port.ts";
 import { locateUpload } from "#stores/uploads.ts";
 import { BoundedMap } from "#util/bounded-map.ts";

@@ -1,6 +1,7 @@
 /** Builds the worker of a chunk: one process that runs the items in order, so that an item costs no request to the executor. */
-import { maxItemOutputBytes } from "#api/batch-limits.ts";
-import { itemPlaceholder } from "#api/batches.ts";
+
+import { itemPlaceholder } from "#api/batches/children.ts";
+import { maxItemOutputBytes } from "#api/batches/limits.ts";
 import { jsonProblem, parseJson } from "#util/json.ts";
 import type { Handler } from "../functions/handler.ts";
 import { programs } from "../handlers/gen/programs.gen.ts";

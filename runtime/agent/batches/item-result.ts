@@ -1,6 +1,6 @@
 /** Turns what a worker printed for an item into the line that is stored for it. */
 import { isUtf8 } from "node:buffer";
-import { maxItemOutputBytes } from "#api/batch-limits.ts";
+import { maxItemOutputBytes } from "#api/batches/limits.ts";
 import type { ItemResult } from "#api/gateway/batches.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { JsonDepthError, jsonProblem, parseJson } from "#util/json.ts";

@@ -1,4 +1,4 @@
-import { maxItemOutputBytes } from "#api/batch-limits.ts";
+import { maxItemOutputBytes } from "#api/batches/limits.ts";
 import { isFilesError } from "#files/port.ts";
 import type { Breach, ExecuteRequest, ExecutionEvent, ExecutionExit } from "#runtime/executor-client.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";

@@ -1,10 +1,10 @@
 /** Turns an artifact into a stored list of items, because the controller cannot read the store. */
 import { createHash } from "node:crypto";
-import { maxArtifactListBytes, maxArtifactPathBytes, maxItemBytes, maxItems } from "#api/batch-limits.ts";
-import { listOfText } from "#api/item-text.ts";
+import { maxUploadBytes, type UploadRef } from "#api/artifacts/upload-api.ts";
+import { listOfText } from "#api/batches/item-text.ts";
+import { maxArtifactListBytes, maxArtifactPathBytes, maxItemBytes, maxItems } from "#api/batches/limits.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Items, ListedItems } from "#api/kinds/chunk.ts";
-import { maxUploadBytes, type UploadRef } from "#api/upload-api.ts";
 import { readAll } from "#files/bytes.ts";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { readTarGz } from "#runtime/artifacts/read-tar.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { beforeAll, describe, expect, test } from "vitest";
-import { writeLedger } from "#api/batch-ledger.ts";
-import { firstSegmentOf, linesOf } from "#api/batches.ts";
+import { firstSegmentOf, linesOf } from "#api/batches/children.ts";
+import { writeLedger } from "#api/batches/ledger.ts";
 import type { ResultsQuery } from "#api/gateway/batches.ts";
 import { putSegment } from "#stores/batch-results.ts";
 import type { ArtifactStore } from "#stores/port.ts";

@@ -1,10 +1,11 @@
 /** Reads one page of a Batch's results. Only the segments in the Batch's ledger count, so a lost chunk's results are never seen. */
-import { type Ledger, readLedger, unfinishedOf } from "#api/batch-ledger.ts";
-import { filesPageBytes } from "#api/batch-limits.ts";
-import { firstSegmentOf, segmentsPerChunk } from "#api/batches.ts";
+
+import { firstSegmentOf, segmentsPerChunk } from "#api/batches/children.ts";
+import { type Ledger, readLedger, unfinishedOf } from "#api/batches/ledger.ts";
+import { filesPageBytes } from "#api/batches/limits.ts";
+import { packIndexes, unpackIndexes } from "#api/batches/packed-indexes.ts";
+import type { ResultsRequest } from "#api/batches/results-api.ts";
 import type { ResultsPage } from "#api/gateway/batches.ts";
-import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
-import type { ResultsRequest } from "#api/results-api.ts";
 import { readAll } from "#files/bytes.ts";
 import { filesTarget, type ResultRange, resultRanges, type SegmentHeader } from "#stores/batch-results.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";

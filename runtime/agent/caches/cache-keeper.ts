@@ -1,7 +1,7 @@
 /** Keeps the caches of a namespace in the artifact store. The content of an entry is opaque, so the agent never unpacks anything. */
 import { createHash } from "node:crypto";
 import { Type } from "@sinclair/typebox";
-import { checkSchema } from "#api/check-schema.ts";
+import { checkSchema } from "#api/schema/check.ts";
 import { readAll } from "#files/bytes.ts";
 import { ArtifactInvalidError, ArtifactMissingError, type CacheStore } from "#stores/port.ts";
 import { only } from "#stores/streams.ts";

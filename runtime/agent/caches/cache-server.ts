@@ -1,7 +1,7 @@
-/** Serves the requests of one attempt, as `api/cache-api.ts` describes. The program controls every file in the directory. */
+/** Serves the requests of one attempt, as `api/artifacts/cache-api.ts` describes. The program controls every file in the directory. */
 
-import { CacheRequest, type CacheResponse } from "#api/cache-api.ts";
-import { checkSchema } from "#api/check-schema.ts";
+import { CacheRequest, type CacheResponse } from "#api/artifacts/cache-api.ts";
+import { checkSchema } from "#api/schema/check.ts";
 import type { Files } from "#files/port.ts";
 import { untilStalled } from "#runtime/artifacts/stall-timeout.ts";
 import { ArtifactMissingError, isRetryable } from "#stores/port.ts";

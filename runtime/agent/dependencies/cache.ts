@@ -6,7 +6,7 @@
  * - `complete` is written last, and removed first.
  * - `runs/UID` and `workspaces/NAME` are its users.
  */
-import { reservedDirectory } from "#api/paths.ts";
+import { reservedDirectory } from "#api/validation/paths.ts";
 import { isDirectoryName, runParents, workspaceLayout } from "#files/layout.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 import { Semaphore } from "../semaphore.ts";

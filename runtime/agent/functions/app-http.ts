@@ -1,6 +1,6 @@
 /** What a web application receives, and what it may respond with. All applications share the origin of the gateway. */
-import { appCookiePrefix, appHeaders, isOriginWide, sandboxPolicy } from "#api/function-api.ts";
-import { framingHeader } from "#api/function-stream.ts";
+import { appCookiePrefix, appHeaders, isOriginWide, sandboxPolicy } from "#api/functions/api.ts";
+import { framingHeader } from "#api/functions/stream.ts";
 import type { Frame } from "#runtime/link/frames.ts";
 import { answerHead } from "./answer-head.ts";
 import { CallFailedError, type FunctionAnswer, type FunctionCall } from "./call.ts";

@@ -1,8 +1,8 @@
 /** Adapter that serves function calls over HTTP, on the agent's port. */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { appHeaders } from "#api/function-api.ts";
-import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
+import { appHeaders } from "#api/functions/api.ts";
+import { callIdHeader, failureHeader } from "#api/gateway/api.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import { failure } from "#kube/transport.ts";
 import { drained } from "#process/drained.ts";

@@ -1,8 +1,8 @@
-import { defaultCallMs } from "#api/gateway-api.ts";
+import { defaultCallMs } from "#api/gateway/api.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { wholeNumber } from "#api/quantity.ts";
-import type { RunFailureReason } from "#api/reasons.ts";
-import { isTree } from "#api/source.ts";
+import { wholeNumber } from "#api/kubernetes/quantity.ts";
+import { isTree } from "#api/sources/folder.ts";
+import type { RunFailureReason } from "#api/status/reasons.ts";
 import { sourceDirectory } from "#runtime/agent/attempts/prepare.ts";
 import type { AgentDeps } from "#runtime/agent/deps.ts";
 import type { Service } from "#runtime/agent/services/service.ts";

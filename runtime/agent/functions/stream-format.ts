@@ -1,4 +1,4 @@
-import { encodeStreamFrame, frameTypes, framingHeader, framingVersion } from "#api/function-stream.ts";
+import { encodeStreamFrame, frameTypes, framingHeader, framingVersion } from "#api/functions/stream.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import type { FunctionAnswer } from "./call.ts";
 

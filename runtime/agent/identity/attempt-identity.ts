@@ -1,5 +1,5 @@
 import type { IdentityRequest } from "#api/kinds/program-identity.ts";
-import { identityErrors } from "#api/program-identity.ts";
+import { identityErrors } from "#api/runtimes/program-identity.ts";
 import { isTransient } from "#kube/transport.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { MissingReferenceError } from "#runtime/references/port.ts";

@@ -1,4 +1,4 @@
-import type { SessionFailure } from "#api/session-api.ts";
+import type { SessionFailure } from "#api/sessions/api.ts";
 
 /** Ends an operation of the code interpreter with this reason and message. */
 export class CodeFailure extends Error {

@@ -1,4 +1,4 @@
-import { sessionChunkBytes } from "#api/session-api.ts";
+import { sessionChunkBytes } from "#api/sessions/api.ts";
 import type { CodeEvent } from "#api/sessions/code.ts";
 import type { Operation, OperationEvent } from "#runtime/agent/sessions/operation.ts";
 

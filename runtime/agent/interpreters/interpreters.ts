@@ -1,4 +1,4 @@
-import type { SessionFailure, SessionOperation, SessionResult } from "#api/session-api.ts";
+import type { SessionFailure, SessionOperation, SessionResult } from "#api/sessions/api.ts";
 import { type CodeLanguage, code } from "#api/sessions/code.ts";
 import type { CommandDeps } from "#runtime/agent/sessions/commands.ts";
 import type { Operation } from "#runtime/agent/sessions/operation.ts";

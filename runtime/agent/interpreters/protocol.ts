@@ -12,7 +12,7 @@
 
 import { StringDecoder } from "node:string_decoder";
 import { type TSchema, Type } from "@sinclair/typebox";
-import { checkSchema } from "#api/check-schema.ts";
+import { checkSchema } from "#api/schema/check.ts";
 import { type CodeEvent, codeEvents } from "#api/sessions/code.ts";
 import type { OutputStream } from "#runtime/executor-client.ts";
 import { isObject, parseJson } from "#util/json.ts";

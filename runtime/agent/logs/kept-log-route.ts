@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
-import { firstPartHeader } from "#api/log-parts.ts";
+import { firstPartHeader } from "#api/logs/parts.ts";
 import { asError } from "#kube/outcome.ts";
 import { ArtifactMissingError } from "#stores/port.ts";
 import type { LogKeeper } from "./log-keeper.ts";

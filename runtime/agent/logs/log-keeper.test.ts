@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { LogRecord } from "#api/log-record.ts";
+import type { LogRecord } from "#api/logs/record.ts";
 import { readAll } from "#files/bytes.ts";
 import { LogSpool } from "#runtime/logs/spool.ts";
 import { type Store, StoreRefusedError, StoreUnavailableError } from "#stores/port.ts";

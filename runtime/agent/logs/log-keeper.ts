@@ -1,5 +1,5 @@
 import { createGzip } from "node:zlib";
-import type { Printable } from "#api/log-lines.ts";
+import type { Printable } from "#api/logs/lines.ts";
 import { type LogSpool, logKey, type OpenedLog } from "#runtime/logs/spool.ts";
 import { ArtifactMissingError, isRetryable, type LogStore, type LogTarget, type StoredRun } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";

@@ -2,7 +2,7 @@
  * Runs the commands of a shared installation. They get neither the variables nor the files of the Run, because other
  * Runs use the result.
  */
-import type { RunFailureReason } from "#api/reasons.ts";
+import type { RunFailureReason } from "#api/status/reasons.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { withEncodings } from "#runtime/logs/encodings.ts";
 import { Masker, secretPatterns } from "#runtime/logs/masker.ts";

@@ -3,7 +3,7 @@
  * .pth file. It is saved with the workspace, so its own packages move with it.
  */
 import { posix } from "node:path";
-import { checkRelativePath } from "#api/paths.ts";
+import { checkRelativePath } from "#api/validation/paths.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";

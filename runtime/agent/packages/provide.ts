@@ -1,8 +1,8 @@
 /** Gives a Run with `spec.install` the packages of its project. The first Run that needs them on a Pod installs them. */
-import { initialInputOf } from "#api/initial-input.ts";
+import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { Run } from "#api/kinds/run.ts";
-import type { RunFailureReason } from "#api/reasons.ts";
-import { isInstalling } from "#api/runs.ts";
+import { isInstalling } from "#api/runs/spec.ts";
+import type { RunFailureReason } from "#api/status/reasons.ts";
 import { isFilesError } from "#files/port.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { AttemptOverError, BootIdChangedError, type ExecuteRequest } from "#runtime/executor-client.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sourceLimits } from "#api/source.ts";
+import { sourceLimits } from "#api/sources/folder.ts";
 import { tarGz } from "#runtime/artifacts/testing/archives.ts";
 import { only } from "#stores/streams.ts";
 import { readProject } from "./project.ts";

@@ -2,9 +2,9 @@
 
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { checkSchema } from "#api/check-schema.ts";
-import { podPorts } from "#api/pod-layout.ts";
-import { reservedPortMessage } from "#api/session-ports.ts";
+import { podPorts } from "#api/runtimes/pod-layout.ts";
+import { checkSchema } from "#api/schema/check.ts";
+import { reservedPortMessage } from "#api/sessions/port-protocol.ts";
 import { PortRequest, type PortResponse } from "#api/sessions/ports.ts";
 import { joinStreams, portStream } from "#kube/port-stream.ts";
 import { failure, type MessageSocket, StatusError } from "#kube/transport.ts";

@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
-import { shouldPause } from "#api/pausing.ts";
-import type { RunFailureReason } from "#api/reasons.ts";
+import { shouldPause } from "#api/sessions/pausing.ts";
+import type { RunFailureReason } from "#api/status/reasons.ts";
 import { asError } from "#kube/outcome.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import type { RunEvent } from "#machines/run/machine.ts";

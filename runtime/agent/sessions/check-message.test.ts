@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ClientMessage, SessionOperation } from "#api/session-api.ts";
+import type { ClientMessage, SessionOperation } from "#api/sessions/api.ts";
 import { checkMessage, checkOperation } from "./check-message.ts";
 
 test.each<[unknown, string | undefined]>([

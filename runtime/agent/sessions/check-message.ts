@@ -1,6 +1,6 @@
 import { Type } from "@sinclair/typebox";
-import { checkSchema, describeValue } from "#api/check-schema.ts";
-import type { TSchema } from "#api/schema.ts";
+import { checkSchema, describeValue } from "#api/schema/check.ts";
+import type { TSchema } from "#api/schema/kind.ts";
 import { type ClientMessage, clientMessages, SessionOperation } from "#api/sessions/messages.ts";
 import { isObject } from "#util/json.ts";
 import { checkSessionPath } from "./paths.ts";

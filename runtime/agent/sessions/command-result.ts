@@ -1,6 +1,6 @@
 /** Translates the way in which the executor saw a command end into the last event of its operation. */
 import { constants } from "node:os";
-import type { SessionFailure } from "#api/session-api.ts";
+import type { SessionFailure } from "#api/sessions/api.ts";
 import type { StopCause } from "#machines/session-operation/machine.ts";
 import { AttemptOverError, type ExecutionExit, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 import { errorMessage } from "#util/error-message.ts";

@@ -1,4 +1,4 @@
-import type { CommandOperation, TerminalSize } from "#api/session-api.ts";
+import type { CommandOperation, TerminalSize } from "#api/sessions/api.ts";
 import type { StopCause } from "#machines/session-operation/machine.ts";
 import {
   type ExecuteRequest,

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { type SessionOperation, sessionChunkBytes } from "#api/session-api.ts";
+import { type SessionOperation, sessionChunkBytes } from "#api/sessions/api.ts";
 import { SessionStage } from "#runtime/testing/session-stage.ts";
 
 let stage: SessionStage;

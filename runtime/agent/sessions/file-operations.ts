@@ -1,5 +1,10 @@
 import { posix } from "node:path";
-import { type SessionFailure, type SessionOperation, type SessionResult, sessionChunkBytes } from "#api/session-api.ts";
+import {
+  type SessionFailure,
+  type SessionOperation,
+  type SessionResult,
+  sessionChunkBytes,
+} from "#api/sessions/api.ts";
 import { type Files, FilesError, type FilesErrorCode, isFilesError } from "#files/port.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";

@@ -1,6 +1,7 @@
 /** Reads the state of a directory tree, and compares two states. */
-import { isReservedName } from "#api/paths.ts";
+
 import type { FileEvent } from "#api/sessions/files.ts";
+import { isReservedName } from "#api/validation/paths.ts";
 import { type EntryKind, type Files, isFilesError } from "#files/port.ts";
 import { isTemporaryName } from "./write-file.ts";
 

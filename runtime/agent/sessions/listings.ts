@@ -1,4 +1,4 @@
-import type { SessionFile, SessionResult } from "#api/session-api.ts";
+import type { SessionFile, SessionResult } from "#api/sessions/api.ts";
 import { decodeName } from "#files/names.ts";
 import type { Entry, Files } from "#files/port.ts";
 import type { Clock } from "#system/ports.ts";

@@ -1,5 +1,5 @@
-import type { OperationInfo, SessionFailure, SessionResult } from "#api/session-api.ts";
-import { unreadOutputToDiscard } from "#api/session-output.ts";
+import type { OperationInfo, SessionFailure, SessionResult } from "#api/sessions/api.ts";
+import { unreadOutputToDiscard } from "#api/sessions/output-limit.ts";
 import { step } from "#machines/lib/settle.ts";
 import {
   newSessionOperation,

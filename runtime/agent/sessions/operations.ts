@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import type { SessionFailure, SessionOperation, SessionResult } from "#api/session-api.ts";
+import type { SessionFailure, SessionOperation, SessionResult } from "#api/sessions/api.ts";
 import type { SessionOperationEffect } from "#machines/session-operation/machine.ts";
 import { Interpreters, isCodeOperation } from "#runtime/agent/interpreters/interpreters.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { isReservedName, maxNameBytes, maxPathBytes, reservedDirectory } from "#api/paths.ts";
+import { isReservedName, maxNameBytes, maxPathBytes, reservedDirectory } from "#api/validation/paths.ts";
 import type { Files } from "#files/port.ts";
 import { withLongTmp } from "#runtime/executor/short-tmp.ts";
 import { type ExecuteRequest, InvalidExecuteRequestError } from "#runtime/executor-client.ts";

@@ -1,5 +1,5 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { hasPauseRequestFailed } from "#api/pausing.ts";
+import { hasPauseRequestFailed } from "#api/sessions/pausing.ts";
 import { sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";

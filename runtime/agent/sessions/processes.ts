@@ -1,6 +1,6 @@
 /** Lists the running commands of a session, and sends signals and input to them. */
 
-import type { SessionFailure, SessionOperation, SessionResult } from "#api/session-api.ts";
+import type { SessionFailure, SessionOperation, SessionResult } from "#api/sessions/api.ts";
 import { ExecutionNotFoundError, SignalUnsupportedError } from "#runtime/executor-client.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { timestamp } from "#util/time.ts";

@@ -3,7 +3,7 @@ import { mkdtempSync, realpathSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import type { SessionOperation, SessionResult } from "#api/session-api.ts";
+import type { SessionOperation, SessionResult } from "#api/sessions/api.ts";
 import { directDisk } from "#files/direct-disk.ts";
 import { openSystemFiles, type SystemFiles } from "#files/system-files.ts";
 import { type RawEntry, tar } from "#runtime/artifacts/testing/archives.ts";

@@ -5,7 +5,7 @@ import {
   encodeMessage,
   type ServerMessage,
   sessionCloseCodes,
-} from "#api/session-api.ts";
+} from "#api/sessions/api.ts";
 import { failure, type MessageSocket } from "#kube/transport.ts";
 import { killGraceMs } from "#runtime/agent/deps.ts";
 import type { Service } from "#runtime/agent/services/service.ts";

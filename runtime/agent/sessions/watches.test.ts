@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { SessionOperation } from "#api/session-api.ts";
+import type { SessionOperation } from "#api/sessions/api.ts";
 import type { FileEvent } from "#api/sessions/files.ts";
 import { SessionStage } from "#runtime/testing/session-stage.ts";
 import { maxTreeEntries } from "./file-tree.ts";

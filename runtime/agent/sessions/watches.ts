@@ -1,4 +1,4 @@
-import { sessionChunkBytes } from "#api/session-api.ts";
+import { sessionChunkBytes } from "#api/sessions/api.ts";
 import type { FileEvent } from "#api/sessions/files.ts";
 import { type Files, FilesError, isFilesError } from "#files/port.ts";
 import { type Clock, sleep } from "#system/ports.ts";

@@ -1,6 +1,6 @@
 /** Separates the usable entries of `$KRUNTIME_ENV` and `$KRUNTIME_PATH` from those that a later Run must not get. */
 import { isUtf8 } from "node:buffer";
-import { isReservedVariable } from "#api/environment.ts";
+import { isReservedVariable } from "#api/runs/environment.ts";
 import { scanEntries } from "#runtime/outputs/parse.ts";
 import { type EntryLines, findInjection, injectionAdvice, singleLineEntries } from "#util/injected-entries.ts";
 import { plainOptions } from "#util/node-options.ts";

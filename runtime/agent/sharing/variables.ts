@@ -1,7 +1,7 @@
 /** The variables that Runs with `shared` pass to each other through files, as on a GitHub Actions runner. */
 
-import { deniedNodeOptionsVariable } from "#api/environment.ts";
 import type { Run } from "#api/kinds/run.ts";
+import { deniedNodeOptionsVariable } from "#api/runs/environment.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";

@@ -1,8 +1,8 @@
 import { publish } from "#agent-link/agent-lease.ts";
-import { formatSpace, spaceStepOf, usableBytesOf } from "#api/disk-space.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
-import { type DiskReport, evictionThresholdOf, maxEvictions } from "#api/workspace-eviction.ts";
+import { formatSpace, spaceStepOf, usableBytesOf } from "#api/workspaces/disk-space.ts";
+import { type DiskReport, evictionThresholdOf, maxEvictions } from "#api/workspaces/eviction.ts";
 import { workspaceLayout } from "#files/layout.ts";
 import type { ExecutorHealth, StorageUsage } from "#runtime/executor-client.ts";
 import { jsonEqual } from "#util/json.ts";
@@ -45,7 +45,7 @@ function spaceOf(storages: readonly StorageUsage[], evictableBytes: number): Pic
 }
 
 /**
- * Reports disk pressure, and the workspaces that should be deleted. See `api/workspace-eviction.ts` for the protocol.
+ * Reports disk pressure, and the workspaces that should be deleted. See `api/workspaces/eviction.ts` for the protocol.
  * Unused installations have no object, so they are removed directly.
  */
 export class DiskReporter {

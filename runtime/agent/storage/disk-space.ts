@@ -1,5 +1,5 @@
 /** Reserves disk space for restores and downloads, so that they cannot make the kubelet evict the Pod. */
-import { usableBytesOf } from "#api/disk-space.ts";
+import { usableBytesOf } from "#api/workspaces/disk-space.ts";
 import type { Files } from "#files/port.ts";
 import { type ClaimSpace, NoDiskSpaceError, type ReserveSpace } from "#files/space.ts";
 import type { StorageUsage } from "#runtime/executor-client.ts";

@@ -1,4 +1,4 @@
-import { savesWithoutRuntime } from "#api/workspace-save.ts";
+import { savesWithoutRuntime } from "#api/workspaces/save.ts";
 import { workspaceLayout } from "#files/layout.ts";
 import { pods } from "#kube/builtin.ts";
 import { isEvicted } from "#kube/pod-disruption.ts";

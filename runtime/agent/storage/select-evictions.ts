@@ -1,5 +1,5 @@
-import { reserveOf } from "#api/limits.ts";
-import { type EvictionThreshold, evictionThresholds } from "#api/workspace-eviction.ts";
+import { reserveOf } from "#api/runs/limits.ts";
+import { type EvictionThreshold, evictionThresholds } from "#api/workspaces/eviction.ts";
 import type { StorageUsage } from "#runtime/executor-client.ts";
 
 export interface EvictionCandidate {

@@ -1,5 +1,5 @@
 import { runs } from "#api/resources.ts";
-import { unfinishedRuns } from "#api/runs.ts";
+import { unfinishedRuns } from "#api/runs/spec.ts";
 import { runLayout } from "#files/layout.ts";
 import { listRuns, removeRun } from "#files/runs.ts";
 import { sleep } from "#system/ports.ts";

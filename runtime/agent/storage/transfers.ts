@@ -11,7 +11,7 @@ import {
   retriedError,
   savesWithoutRuntime,
   type TransferReport,
-} from "#api/workspace-save.ts";
+} from "#api/workspaces/save.ts";
 import { pods } from "#kube/builtin.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { only } from "#stores/streams.ts";
@@ -36,7 +36,7 @@ const errorIntervalMs = 30_000;
 /** The controller requests the last save in the write that marks a workspace as lost. */
 const isUndecided = ({ status }: PersistentWorkspace) => status?.phase === "Bound";
 
-/** Performs the saves and restores that this Pod's workspaces request. See `api/workspace-save.ts` for the protocol. */
+/** Performs the saves and restores that this Pod's workspaces request. See `api/workspaces/save.ts` for the protocol. */
 export class WorkspaceTransfers {
   readonly #context: TransferContext;
   readonly #view: WorkspaceView;

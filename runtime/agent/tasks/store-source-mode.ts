@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { gitSourceArtifact } from "#api/git-source.ts";
+import { gitSourceArtifact } from "#api/sources/git.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { checkoutWarnings } from "#runtime/source/checkout-warnings.ts";

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { type ConfinementMode, landlockAbis } from "#api/confinement.ts";
+import { type ConfinementMode, landlockAbis } from "#api/runtimes/confinement.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { directChannel } from "#runtime/link/direct-channel.ts";
 import { grpcChannel } from "#runtime/link/grpc-channel.ts";

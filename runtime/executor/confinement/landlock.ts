@@ -1,7 +1,7 @@
 /** Adapter: the system calls of Landlock. See landlock(7). */
 import { closeSync } from "node:fs";
 import { getSystemErrorName } from "node:util";
-import { landlockAbis } from "#api/confinement.ts";
+import { landlockAbis } from "#api/runtimes/confinement.ts";
 import type { PosixSpawn } from "#runtime/executor/libc.ts";
 import type { OpenPath } from "./paths.ts";
 import { loadThreads, type NativeThread, systemError } from "./threads.ts";

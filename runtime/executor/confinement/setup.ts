@@ -1,5 +1,5 @@
 /** Turns confinement on when the executor starts. */
-import type { ConfinementMode, ConfinementReport } from "#api/confinement.ts";
+import type { ConfinementMode, ConfinementReport } from "#api/runtimes/confinement.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { Domains } from "./domains.ts";
 import { loadLandlock } from "./landlock.ts";

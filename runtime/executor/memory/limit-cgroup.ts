@@ -1,6 +1,6 @@
 /** Adapter that lets the kernel enforce the limits on memory and processes. A limit's cgroup is the parent of its executions. */
 import { mkdirSync, writeFileSync } from "node:fs";
-import type { LimitAmounts } from "#api/limits.ts";
+import type { LimitAmounts } from "#api/runs/limits.ts";
 import { memoryBreach, processBreach } from "#runtime/executor/usage/breaches.ts";
 import type { Breach } from "#runtime/executor-client.ts";
 import { tryOrUndefined } from "#util/fallback.ts";

@@ -1,4 +1,4 @@
-import type { LimitAmounts } from "#api/limits.ts";
+import type { LimitAmounts } from "#api/runs/limits.ts";
 import type { Breach, ExecutionId } from "#runtime/executor-client.ts";
 
 /** The memory of one execution, from before its start to its end. */

@@ -1,6 +1,6 @@
 /** What the processes of one attempt have used, and whether the attempt was stopped for it. */
 import type { RunUsage } from "#api/kinds/limits.ts";
-import type { LimitAmounts } from "#api/limits.ts";
+import type { LimitAmounts } from "#api/runs/limits.ts";
 import { type Breach, type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 import type { Counters, ProcessSample } from "./sampler.ts";
 

@@ -1,5 +1,5 @@
 /** Measures all attempts of an executor periodically, and kills the processes of an attempt that exceeds a limit. */
-import type { LimitAmounts } from "#api/limits.ts";
+import type { LimitAmounts } from "#api/runs/limits.ts";
 import type { Background } from "#runtime/executor/background.ts";
 import type { Marks } from "#runtime/executor/environment.ts";
 import { type KillWorld, killAll } from "#runtime/executor/kill.ts";

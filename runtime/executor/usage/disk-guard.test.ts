@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { StorageBudget } from "#api/limits.ts";
+import type { StorageBudget } from "#api/runs/limits.ts";
 import { sleep } from "#system/ports.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { Account } from "./account.ts";

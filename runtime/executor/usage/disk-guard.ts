@@ -2,7 +2,7 @@
  * Enforces the disk limits of Runs, and stops a Run before it fills storage that the whole Pod needs. Each Run and workspace is
  * measured separately, so a directory with a million files does not delay the others.
  */
-import type { StorageBudget } from "#api/limits.ts";
+import type { StorageBudget } from "#api/runs/limits.ts";
 import { runParents, workspaceParents } from "#files/layout.ts";
 import type { Breach, StorageUsage } from "#runtime/executor-client.ts";
 import type { Clock } from "#system/ports.ts";

@@ -1,5 +1,5 @@
 /** How full one storage budget is, and which Run is filling it. */
-import { reserveOf, type StorageBudget } from "#api/limits.ts";
+import { reserveOf, type StorageBudget } from "#api/runs/limits.ts";
 import { size } from "#util/text.ts";
 import type { Account } from "./account.ts";
 

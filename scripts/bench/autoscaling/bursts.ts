@@ -1,7 +1,7 @@
 /** Replays a bursty trace against the real controller, scheduler and agents, in virtual time. */
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { calmWorld } from "#test/simulation/calm-world.ts";
 import { resourceOf } from "#test/simulation/world.ts";

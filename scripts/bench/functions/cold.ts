@@ -3,10 +3,10 @@
  * Both go through the API server. The Deployment uses the Runtime's image, which is already on the node, and is scaled up
  * directly, so its time includes no autoscaler.
  */
-import { aggregatedCallPath } from "#api/function-api.ts";
-import { replicaSelector } from "#api/functions.ts";
+import { aggregatedCallPath } from "#api/functions/api.ts";
+import { replicaSelector } from "#api/functions/replicas.ts";
 import { functions, runs, runtimes } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Pool } from "undici";
-import { callPath, gatewayAddress } from "#api/gateway-api.ts";
+import { callPath, gatewayAddress } from "#api/gateway/api.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { functions, runs } from "#api/resources.ts";
 import { configMaps } from "#kube/builtin.ts";

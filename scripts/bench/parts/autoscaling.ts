@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { setTimeout } from "node:timers/promises";
 import { labels } from "#api/labels.ts";
-import { podContainers } from "#api/pod-layout.ts";
 import { runs, runtimes } from "#api/resources.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
 import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect } from "node:http2";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { unfinishedRuns } from "#api/runs.ts";
+import { unfinishedRuns } from "#api/runs/spec.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
 import { Semaphore } from "#runtime/agent/semaphore.ts";

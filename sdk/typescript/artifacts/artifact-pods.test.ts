@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { podContainers } from "#api/pod-layout.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { agentsAmong } from "./artifact-pods.ts";
 

@@ -1,9 +1,9 @@
+import { storeLocations } from "#api/artifacts/store-location.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { podContainers } from "#api/pod-layout.ts";
 import { runtimes } from "#api/resources.ts";
-import { storeLocations } from "#api/store-location.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { conditionOf, type Pod, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import type { Client } from "#kube/resource.ts";

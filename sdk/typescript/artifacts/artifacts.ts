@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { podPorts } from "#api/pod-layout.ts";
+import { podPorts } from "#api/runtimes/pod-layout.ts";
 import { readAll } from "#files/bytes.ts";
 import { statusError } from "#kube/http-status.ts";
 import type { Client } from "#kube/resource.ts";

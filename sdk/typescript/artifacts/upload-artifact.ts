@@ -1,8 +1,8 @@
 /** Adapter: uploads a local file or folder as an artifact. */
 import { readFile, stat } from "node:fs/promises";
 import { basename, resolve } from "node:path";
+import { maxUploadBytes } from "#api/artifacts/upload-api.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { maxUploadBytes } from "#api/upload-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { type PackedFolder, packFolder, SourceFolderError } from "#sdk/source/pack-folder.ts";
 import { type SendUpload, type UploadOptions, upload } from "#sdk/source/upload.ts";

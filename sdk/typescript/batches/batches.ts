@@ -1,5 +1,5 @@
 /** Reads and changes Batches. The SDK's clients, krt and the console share these functions. */
-import { completionsOf, isBatchDone, listedSpec } from "#api/batches.ts";
+import { completionsOf, isBatchDone, listedSpec } from "#api/batches/children.ts";
 import type { BatchInfo } from "#api/gateway/batches.ts";
 import type { Batch, BatchSpec } from "#api/kinds/batch.ts";
 import { labels } from "#api/labels.ts";

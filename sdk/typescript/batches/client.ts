@@ -1,7 +1,7 @@
 /** The methods for Batches, which are the same with a kubeconfig and through the gateway. */
 
-import { isFromArchive } from "#api/archive-api.ts";
-import { isBatchDone } from "#api/batches.ts";
+import { isFromArchive } from "#api/archive/api.ts";
+import { isBatchDone } from "#api/batches/children.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Unnamed } from "#api/meta.ts";

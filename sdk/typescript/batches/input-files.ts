@@ -1,9 +1,9 @@
 /** Adapter: finds the local files that are the items of a Batch, and uploads them. */
 import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, realpathSync, statSync } from "node:fs";
 import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
-import { maxItems } from "#api/batch-limits.ts";
+import { maxItems } from "#api/batches/limits.ts";
 import { annotations } from "#api/labels.ts";
-import { checkRelativePath } from "#api/paths.ts";
+import { checkRelativePath } from "#api/validation/paths.ts";
 import { type SendUpload, upload } from "#sdk/source/upload.ts";
 import { InputPacker, maxInputBytes } from "#stores/batch-inputs.ts";
 import { errorMessage } from "#util/error-message.ts";

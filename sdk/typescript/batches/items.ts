@@ -1,7 +1,8 @@
 /** Turns a list of items into the fields of a Batch's spec. */
-import { maxInlineItemsBytes, maxItemBytes, maxItems } from "#api/batch-limits.ts";
+
+import { maxUploadBytes } from "#api/artifacts/upload-api.ts";
+import { maxInlineItemsBytes, maxItemBytes, maxItems } from "#api/batches/limits.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
-import { maxUploadBytes } from "#api/upload-api.ts";
 import { type SendUpload, upload } from "#sdk/source/upload.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { encodeJson } from "#util/exact-json.ts";

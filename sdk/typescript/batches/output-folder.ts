@@ -13,13 +13,13 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { filesPageBytes } from "#api/batch-limits.ts";
-import { ClaimedPaths } from "#api/claimed-paths.ts";
+import { ClaimedPaths } from "#api/batches/claimed-paths.ts";
+import { filesPageBytes } from "#api/batches/limits.ts";
+import { resultsPath } from "#api/batches/results-api.ts";
 import type { ItemFile, ItemResult, ResultsPage } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { annotations } from "#api/labels.ts";
-import { checkRelativePath, reservedDirectory } from "#api/paths.ts";
-import { resultsPath } from "#api/results-api.ts";
+import { checkRelativePath, reservedDirectory } from "#api/validation/paths.ts";
 import { allowedMode } from "#sdk/artifacts/allowed-mode.ts";
 import { foldedName, isLocalName, isRepositoryMetadata } from "#sdk/artifacts/local-names.ts";
 import type { ClientContext } from "#sdk/context.ts";

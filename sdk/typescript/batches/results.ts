@@ -1,9 +1,9 @@
 /** Reads the results of a Batch page by page, so that the client holds only one page at a time. */
-import { isBatchDone } from "#api/batches.ts";
+import { isBatchDone } from "#api/batches/children.ts";
+import { resultsPath } from "#api/batches/results-api.ts";
 import type { ItemResult, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
-import { resultsPath } from "#api/results-api.ts";
 import { watchObject } from "#kube/watch-object.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { requestFromStore, withRetries } from "#sdk/source/upload.ts";

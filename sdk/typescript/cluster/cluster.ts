@@ -1,4 +1,4 @@
-import { archivedResource } from "#api/archive-api.ts";
+import { archivedResource } from "#api/archive/api.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";

@@ -1,4 +1,4 @@
-import type { LogItem } from "#api/log-api.ts";
+import type { LogItem } from "#api/logs/api.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { ObjectRef, ResourceType } from "#kube/resource.ts";
 import { watchObject } from "#kube/watch-object.ts";

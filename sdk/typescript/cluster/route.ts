@@ -1,4 +1,4 @@
-import { nameForKey } from "#api/gateway-api.ts";
+import { nameForKey } from "#api/gateway/api.ts";
 import { runs } from "#api/resources.ts";
 import { createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { framingHeader } from "#api/function-stream.ts";
+import { framingHeader } from "#api/functions/stream.ts";
 import { answerBody, IncompleteAnswerError } from "./answer-body.ts";
 import { callWithValue } from "./values.ts";
 

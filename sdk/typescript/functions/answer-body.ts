@@ -1,4 +1,4 @@
-import { decodeStreamFrames, frameTypes, framingHeader } from "#api/function-stream.ts";
+import { decodeStreamFrames, frameTypes, framingHeader } from "#api/functions/stream.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
 import type { GatewayAnswer } from "#sdk/gateway/gateway.ts";

@@ -1,6 +1,6 @@
 /** Chooses between the gateway and the API server for a call. A call takes the second way only if it provably has not started. */
-import { aggregatedCallPath } from "#api/function-api.ts";
-import { failureHeader } from "#api/gateway-api.ts";
+import { aggregatedCallPath } from "#api/functions/api.ts";
+import { failureHeader } from "#api/gateway/api.ts";
 import { StatusError, type Transport } from "#kube/transport.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { answerOf, NotConnectedError } from "#sdk/gateway/gateway.ts";

@@ -1,5 +1,5 @@
 /** Deploys a function as a Function where possible, and otherwise as a single Run. */
-import { acceptsCalls } from "#api/functions.ts";
+import { acceptsCalls } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { functions } from "#api/resources.ts";

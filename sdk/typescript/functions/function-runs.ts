@@ -2,7 +2,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { New } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { failure, isAlreadyExists, isNotFound, isOverQuota, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";

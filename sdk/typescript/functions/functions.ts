@@ -1,8 +1,8 @@
 /** Function calls, which the CLI, the SDK and the console share. */
 
-import { locationHeader } from "#api/function-api.ts";
-import { framingHeader, framingVersion } from "#api/function-stream.ts";
-import { callIdHeader, callPath } from "#api/gateway-api.ts";
+import { locationHeader } from "#api/functions/api.ts";
+import { framingHeader, framingVersion } from "#api/functions/stream.ts";
+import { callIdHeader, callPath } from "#api/gateway/api.ts";
 import type { GatewayAnswer, GatewayRequest } from "#sdk/gateway/gateway.ts";
 import { answerBody } from "./answer-body.ts";
 

@@ -1,4 +1,4 @@
-import { scalingOf } from "#api/functions.ts";
+import { scalingOf } from "#api/functions/replicas.ts";
 import type { FunctionSummary } from "#api/gateway/functions.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import { pick } from "#sdk/pick.ts";

@@ -1,9 +1,9 @@
 /** Changes Functions through the API server. The CLI, the SDK, the console and the gateway share these operations. */
-import { rollbackTarget } from "#api/functions.ts";
+import { rollbackTarget } from "#api/functions/replicas.ts";
 import type { FunctionResource, FunctionSpec, FunctionTemplate } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { functions, runs } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { pathOf } from "#kube/resource.ts";

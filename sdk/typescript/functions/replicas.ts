@@ -1,4 +1,4 @@
-import { acceptsCalls, controllingFunction, replicaSelector } from "#api/functions.ts";
+import { acceptsCalls, controllingFunction, replicaSelector } from "#api/functions/replicas.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";

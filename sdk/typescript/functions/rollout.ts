@@ -1,5 +1,5 @@
 /** Interprets the status of a Function for a client that waits for a rollout. */
-import { scalingOf } from "#api/functions.ts";
+import { scalingOf } from "#api/functions/replicas.ts";
 import type { FunctionResource, FunctionRevision } from "#api/kinds/function.ts";
 import { jsonEqual } from "#util/json.ts";
 

@@ -1,4 +1,4 @@
-import { scalingOf } from "#api/functions.ts";
+import { scalingOf } from "#api/functions/replicas.ts";
 import type { FunctionSpec } from "#api/kinds/function.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 

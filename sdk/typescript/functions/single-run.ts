@@ -1,9 +1,9 @@
 /** Deploys a function as a single Run. The Run needs its predecessor's name, so the code is first loaded under another name. */
-import { acceptsCalls } from "#api/functions.ts";
+import { acceptsCalls } from "#api/functions/replicas.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
-import { isTree } from "#api/source.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { isTree } from "#api/sources/folder.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isForbidden, isOverQuota } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";

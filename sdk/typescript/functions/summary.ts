@@ -1,5 +1,5 @@
 /** Words for the state of a Function, which `krt` and the console share. */
-import { scalingOf } from "#api/functions.ts";
+import { scalingOf } from "#api/functions/replicas.ts";
 import type { FunctionResource, FunctionRevision } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";

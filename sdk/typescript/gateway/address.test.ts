@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";

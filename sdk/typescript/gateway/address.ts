@@ -1,4 +1,4 @@
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";

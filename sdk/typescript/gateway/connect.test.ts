@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type OutgoingHttpHeaders } from "no
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
-import { callIdHeader, failureHeader, nameForKey } from "#api/gateway-api.ts";
+import { callIdHeader, failureHeader, nameForKey } from "#api/gateway/api.ts";
 import { systemClock } from "#system/clock.ts";
 import { sha256 } from "#util/hash.ts";
 import { connectGateway } from "./connect.ts";

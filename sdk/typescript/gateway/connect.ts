@@ -1,4 +1,4 @@
-import type { Task } from "#api/gateway-api.ts";
+import type { Task } from "#api/gateway/api.ts";
 import { createUserClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { failure, StatusError } from "#kube/transport.ts";

@@ -1,5 +1,5 @@
 /** Finds what E2B's SDKs need to use the gateway of a cluster. */
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isForbidden } from "#kube/transport.ts";

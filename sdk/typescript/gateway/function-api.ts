@@ -1,4 +1,4 @@
-import { rollbackTarget } from "#api/functions.ts";
+import { rollbackTarget } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { FunctionBackend } from "#sdk/functions/client.ts";
 import { type AppliedFunction, rolloutOf } from "#sdk/functions/manage.ts";

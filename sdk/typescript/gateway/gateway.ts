@@ -1,7 +1,7 @@
 /** Adapter: the connection to the Runtime Gateway of a cluster. */
 
 import { buildConnector, type Dispatcher, Pool } from "undici";
-import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
+import { callIdHeader, failureHeader } from "#api/gateway/api.ts";
 import { statusError } from "#kube/http-status.ts";
 import type { Credentials } from "#kube/http-transport.ts";
 import { type RawResponse, StatusError, TransportError } from "#kube/transport.ts";

@@ -1,5 +1,5 @@
 /** Reaches sessions through the gateway. */
-import type { Task } from "#api/gateway-api.ts";
+import type { Task } from "#api/gateway/api.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { SessionEndedError } from "#sdk/sessions/errors.ts";
 import { describeStatus } from "#sdk/sessions/info.ts";

@@ -1,5 +1,5 @@
 import { json } from "node:stream/consumers";
-import { nameForKey, type Task } from "#api/gateway-api.ts";
+import { nameForKey, type Task } from "#api/gateway/api.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { TransportError } from "#kube/transport.ts";

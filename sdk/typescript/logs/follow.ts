@@ -1,4 +1,4 @@
-import type { LogGroup, LogItem, LogSnapshot } from "#api/log-api.ts";
+import type { LogGroup, LogItem, LogSnapshot } from "#api/logs/api.ts";
 import { isTransient, StatusError } from "#kube/transport.ts";
 import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";

@@ -1,7 +1,7 @@
 /** Merges the logs of the replicas of a Function. */
 import { EventEmitter, on } from "node:events";
-import { replicaSelector } from "#api/functions.ts";
-import type { LogItem } from "#api/log-api.ts";
+import { replicaSelector } from "#api/functions/replicas.ts";
+import type { LogItem } from "#api/logs/api.ts";
 import { functions, runs } from "#api/resources.ts";
 import { createInformer } from "#kube/informer.ts";
 import { StatusError } from "#kube/transport.ts";

@@ -1,4 +1,4 @@
-import type { LogItem } from "#api/log-api.ts";
+import type { LogItem } from "#api/logs/api.ts";
 
 /** A complete line of a log, or the part of it that has arrived. */
 export interface LogLine extends Pick<LogItem, "stream" | "time" | "attempt"> {

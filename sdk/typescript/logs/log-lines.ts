@@ -1,5 +1,5 @@
 import type { LogLine } from "#api/gateway/tasks.ts";
-import type { LogItem } from "#api/log-api.ts";
+import type { LogItem } from "#api/logs/api.ts";
 
 export const logOptionNames = ["follow", "signal"] as const;
 

@@ -1,7 +1,7 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
-import { groupedStreamType } from "#api/log-api.ts";
-import { encodeRecords } from "#api/log-lines.ts";
+import { groupedStreamType } from "#api/logs/api.ts";
+import { encodeRecords } from "#api/logs/lines.ts";
 import { type HttpListener, listen } from "#apiserver/http/listener.ts";
 import { type HttpAnswer, type HttpRequest, jsonAnswer, statusAnswer } from "#apiserver/http/message.ts";
 import { createLogRoute } from "#extension-api/logs/route.ts";

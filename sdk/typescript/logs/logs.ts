@@ -6,7 +6,7 @@ import {
   type LogItem,
   type LogSnapshot,
   logPath,
-} from "#api/log-api.ts";
+} from "#api/logs/api.ts";
 import { type ApiRequest, StatusError, type Transport, TransportError } from "#kube/transport.ts";
 import { flatten } from "./flatten.ts";
 import { type FollowDeps, followFrom } from "./follow.ts";
@@ -33,7 +33,7 @@ export interface RunLogOptions {
 }
 
 /** The cursor before the first record of any Run. */
-export { startCursor as fromStart } from "#api/log-api.ts";
+export { startCursor as fromStart } from "#api/logs/api.ts";
 
 /** Reads the logs of Runs through the API server, with the caller's identity. Modelled on client-go's log requests. */
 export interface Logs {

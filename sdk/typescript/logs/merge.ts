@@ -1,4 +1,4 @@
-import type { LogItem } from "#api/log-api.ts";
+import type { LogItem } from "#api/logs/api.ts";
 
 /** A record in the log of a Function. */
 export interface ReplicaLogItem extends LogItem {

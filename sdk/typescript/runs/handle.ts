@@ -1,5 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
-import type { LogItem } from "#api/log-api.ts";
+import type { LogItem } from "#api/logs/api.ts";
 import { runs } from "#api/resources.ts";
 import { artifactsOfRun } from "#sdk/artifacts/artifact-refs.ts";
 import type { Executed, LogOptions } from "#sdk/cluster/handle.ts";

@@ -4,7 +4,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import type { CreateOptions } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { type WatchObjectOptions, watchObject } from "#kube/watch-object.ts";

@@ -1,6 +1,6 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
-import { pendingSave } from "#api/workspace-save.ts";
+import { pendingSave } from "#api/workspaces/save.ts";
 import { watchObject } from "#kube/watch-object.ts";
 import type { ClientContext } from "#sdk/context.ts";
 

@@ -2,8 +2,8 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
-import { sessionPath } from "#api/session-api.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { sessionPath } from "#api/sessions/api.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { watchObject } from "#kube/watch-object.ts";

@@ -1,7 +1,7 @@
 /** The methods for sessions, which are the same with a kubeconfig and through the gateway. */
 import type { SessionInfo } from "#api/gateway/session-info.ts";
 import { runs } from "#api/resources.ts";
-import { modeOf, unfinishedRuns } from "#api/runs.ts";
+import { modeOf, unfinishedRuns } from "#api/runs/spec.ts";
 import { listAll } from "#kube/client.ts";
 import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions } from "#sdk/options.ts";
 import { getSessionRun, requireOpen, sessionInfoOf } from "./info.ts";

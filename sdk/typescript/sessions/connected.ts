@@ -4,7 +4,7 @@ import type {
   SessionFile,
   SessionOperation,
   SessionResult,
-} from "#api/session-api.ts";
+} from "#api/sessions/api.ts";
 import type { ProcessInfo, SignalName } from "#api/sessions/processes.ts";
 import { readAll } from "#files/bytes.ts";
 import type { Random } from "#system/ports.ts";

@@ -7,7 +7,7 @@ import {
   type ServerMessage,
   type SessionOperation,
   sessionCloseCodes,
-} from "#api/session-api.ts";
+} from "#api/sessions/api.ts";
 import { type MessageSocket, SocketClosedError, StatusError, TransportError } from "#kube/transport.ts";
 import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";

@@ -1,4 +1,4 @@
-import type { SessionFailure } from "#api/session-api.ts";
+import type { SessionFailure } from "#api/sessions/api.ts";
 
 /** The output of a command up to the moment at which it failed. `exec` sets it on its errors; otherwise both strings are empty. */
 abstract class SessionError extends Error {

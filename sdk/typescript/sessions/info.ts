@@ -1,7 +1,7 @@
 import type { SessionInfo } from "#api/gateway/session-info.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { deadlineOf, isTerminal, modeOf, timeoutOf } from "#api/runs.ts";
+import { deadlineOf, isTerminal, modeOf, timeoutOf } from "#api/runs/spec.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { SessionEndedError } from "./errors.ts";

@@ -1,9 +1,9 @@
 /** Pauses and resumes sessions by changing `spec.paused` of their Runs. */
 
 import type { Run } from "#api/kinds/run.ts";
-import { hasPauseRequestFailed, shouldPause } from "#api/pausing.ts";
 import { runs } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { hasPauseRequestFailed, shouldPause } from "#api/sessions/pausing.ts";
 import { isConflict } from "#kube/transport.ts";
 import { watchObject } from "#kube/watch-object.ts";
 import type { ClientContext } from "#sdk/context.ts";

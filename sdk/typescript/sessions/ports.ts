@@ -1,5 +1,5 @@
 import type { PortUrl } from "#api/gateway/ports.ts";
-import { maxPort, portProtocol } from "#api/session-ports.ts";
+import { maxPort, portProtocol } from "#api/sessions/port-protocol.ts";
 import { connectPort } from "#kube/port-stream.ts";
 import type { MessageSocket } from "#kube/transport.ts";
 import { listenAndForward, type PortForward } from "./port-forward.ts";

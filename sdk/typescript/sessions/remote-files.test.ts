@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
-import type { SessionFile } from "#api/session-api.ts";
+import type { SessionFile } from "#api/sessions/api.ts";
 import { type MessageSocket, TransportError } from "#kube/transport.ts";
 import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";

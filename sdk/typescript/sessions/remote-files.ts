@@ -1,4 +1,4 @@
-import type { SessionOperation } from "#api/session-api.ts";
+import type { SessionOperation } from "#api/sessions/api.ts";
 import { systemCopies } from "./copy-files.ts";
 import { OperationFailedError } from "./errors.ts";
 import type { FolderCopyDeps } from "./folder-copy.ts";

@@ -1,4 +1,4 @@
-import type { ClientMessage } from "#api/session-api.ts";
+import type { ClientMessage } from "#api/sessions/api.ts";
 import type { Content } from "./sandbox.ts";
 
 /** Bytes per message. Large enough that the round-trip time is negligible. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ClientMessage } from "#api/session-api.ts";
+import type { ClientMessage } from "#api/sessions/api.ts";
 import { RemoteOperation } from "./remote-operation.ts";
 
 test.each([

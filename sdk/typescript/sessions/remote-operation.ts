@@ -1,5 +1,5 @@
-import type { ClientMessage, ServerMessage, SessionOperation, SessionResult } from "#api/session-api.ts";
-import { unreadOutputToDiscard } from "#api/session-output.ts";
+import type { ClientMessage, ServerMessage, SessionOperation, SessionResult } from "#api/sessions/api.ts";
+import { unreadOutputToDiscard } from "#api/sessions/output-limit.ts";
 import { OperationFailedError } from "./errors.ts";
 import { RemoteInput } from "./remote-input.ts";
 import type { OutputPiece } from "./sandbox.ts";

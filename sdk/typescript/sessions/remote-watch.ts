@@ -1,4 +1,4 @@
-import type { SessionFailure } from "#api/session-api.ts";
+import type { SessionFailure } from "#api/sessions/api.ts";
 import type { FileEvent } from "#api/sessions/files.ts";
 import { OperationFailedError } from "./errors.ts";
 import type { RemoteOperation } from "./remote-operation.ts";

@@ -1,4 +1,4 @@
-import type { OperationInfo, SessionFile, TerminalSize } from "#api/session-api.ts";
+import type { OperationInfo, SessionFile, TerminalSize } from "#api/sessions/api.ts";
 import type { CodeInterpreter } from "./code.ts";
 import type { SessionFiles } from "./session-files.ts";
 import type { SessionProcesses } from "./session-processes.ts";

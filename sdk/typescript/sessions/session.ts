@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
-import { sessionProtocol } from "#api/session-api.ts";
+import { sessionProtocol } from "#api/sessions/api.ts";
 import type { MessageSocket } from "#kube/transport.ts";
 import type { Handle } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";

@@ -2,9 +2,9 @@
 
 import type { SessionInfo } from "#api/gateway/session-info.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { hasPauseRequestFailed } from "#api/pausing.ts";
 import { runs } from "#api/resources.ts";
-import { timeoutOf } from "#api/runs.ts";
+import { timeoutOf } from "#api/runs/spec.ts";
+import { hasPauseRequestFailed } from "#api/sessions/pausing.ts";
 import { isConflict } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { formatDuration, maxDurationMs } from "#util/duration.ts";

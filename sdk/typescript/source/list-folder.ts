@@ -2,8 +2,8 @@
 import { lstat, readdir, readFile, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join, relative, sep } from "node:path";
 import ignore, { type Ignore } from "ignore";
-import { checkRelativePath, reservedDirectory } from "#api/paths.ts";
-import { sourceLimits } from "#api/source.ts";
+import { sourceLimits } from "#api/sources/folder.ts";
+import { checkRelativePath, reservedDirectory } from "#api/validation/paths.ts";
 
 /** A folder cannot be used as a source. The message names the file or the limit, and explains what to do. */
 export class SourceFolderError extends Error {

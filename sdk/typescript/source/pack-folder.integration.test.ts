@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { linkSync } from "node:fs";
 import { chmod, readFile, stat, symlink, truncate, utimes, writeFile } from "node:fs/promises";
 import { expect, test, vi } from "vitest";
-import { sourceLimits } from "#api/source.ts";
+import { sourceLimits } from "#api/sources/folder.ts";
 import { folderOf } from "#test/support/folders.ts";
 import { describeLeftOut, packFolder, SourceFolderError } from "./pack-folder.ts";
 

@@ -2,7 +2,7 @@
 
 import { readFile } from "node:fs/promises";
 import { Gzip } from "fflate";
-import { maxUploadBytes } from "#api/upload-api.ts";
+import { maxUploadBytes } from "#api/artifacts/upload-api.ts";
 import { blockBytes, tarHeader } from "#files/tar-header.ts";
 import { emitWarning } from "#sdk/warning.ts";
 import { type LeftOut, listFolder, type SourceFile, SourceFolderError, trimAdvice } from "./list-folder.ts";

@@ -1,5 +1,5 @@
-import { maxInlineArchiveBytes } from "#api/source.ts";
-import type { UploadRef } from "#api/upload-api.ts";
+import type { UploadRef } from "#api/artifacts/upload-api.ts";
+import { maxInlineArchiveBytes } from "#api/sources/folder.ts";
 import { type SendUpload, type UploadOptions, upload } from "./upload.ts";
 
 /**

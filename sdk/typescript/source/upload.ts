@@ -1,7 +1,5 @@
 /** The client of the Upload API. It uploads any bytes, and knows nothing about folders. */
 import { createHash } from "node:crypto";
-import { annotations } from "#api/labels.ts";
-import { runtimes } from "#api/resources.ts";
 import {
   gatewayUploadPath,
   noAgentReason,
@@ -10,7 +8,9 @@ import {
   type UploadResponse,
   uploadPartBytes,
   uploadPath,
-} from "#api/upload-api.ts";
+} from "#api/artifacts/upload-api.ts";
+import { annotations } from "#api/labels.ts";
+import { runtimes } from "#api/resources.ts";
 import { readAll } from "#files/bytes.ts";
 import { type ApiRequest, failure, isForbidden, StatusError, TransportError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";

@@ -1,10 +1,10 @@
 /** The methods for tasks, which are the same with a kubeconfig and through the gateway. */
 
+import type { Task } from "#api/gateway/api.ts";
 import type { LogLine } from "#api/gateway/tasks.ts";
-import type { Task } from "#api/gateway-api.ts";
 import { labels } from "#api/labels.ts";
 import { runs } from "#api/resources.ts";
-import { modeOf } from "#api/runs.ts";
+import { modeOf } from "#api/runs/spec.ts";
 import { listAll } from "#kube/client.ts";
 import { artifactsOfRun } from "#sdk/artifacts/artifact-refs.ts";
 import { findArtifact } from "#sdk/artifacts/find-artifact.ts";

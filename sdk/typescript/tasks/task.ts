@@ -1,7 +1,7 @@
 /** Converts between tasks and Runs. The gateway and both TypeScript clients share these functions. */
-import type { Task } from "#api/gateway-api.ts";
+import type { Task } from "#api/gateway/api.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
-import { modeOf } from "#api/runs.ts";
+import { modeOf } from "#api/runs/spec.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { specDuration } from "#sdk/durations.ts";
 import { pick } from "#sdk/pick.ts";

@@ -1,12 +1,12 @@
 /** Creates a WorkflowAction with the caller's identity, and waits for its result. */
 
-import type { Cause } from "#api/causes.ts";
 import type { WorkflowAction, WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { labelValue } from "#api/names.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
+import type { Cause } from "#api/status/causes.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";

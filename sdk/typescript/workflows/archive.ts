@@ -1,4 +1,4 @@
-import { type ArchiveFilters, archivedWorkflowRuns, archiveSelector } from "#api/archive-api.ts";
+import { type ArchiveFilters, archivedWorkflowRuns, archiveSelector } from "#api/archive/api.ts";
 import type { WorkflowRunInfo } from "#api/gateway/workflows.ts";
 import { listArchived } from "#kube/archive-client.ts";
 import type { ClientContext } from "#sdk/context.ts";

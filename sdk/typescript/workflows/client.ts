@@ -5,7 +5,7 @@ import type { Gate, WorkflowRunInfo } from "#api/gateway/workflows.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { waitForArchival, withArchive } from "#kube/archive-client.ts";
 import { listAll } from "#kube/client.ts";
 import { orNothing } from "#kube/or-nothing.ts";

@@ -1,7 +1,7 @@
 /** Finds out why a WorkflowRun failed. The console and `krt` both lead with the result. */
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { shownStepName } from "#api/step-title.ts";
-import { stepMessage } from "#api/workflow-summary.ts";
+import { shownStepName } from "#api/workflows/step-title.ts";
+import { stepMessage } from "#api/workflows/summary.ts";
 import { parseTime } from "#util/time.ts";
 import { errorsIn, type LogReport } from "./log-report.ts";
 import { type UsedRuns, usedBy } from "./used-runs.ts";

@@ -1,7 +1,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
 import type { Executed } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";

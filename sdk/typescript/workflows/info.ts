@@ -1,9 +1,9 @@
 /** Converts a WorkflowRun to the view that the SDK returns. */
 
-import { isFromArchive } from "#api/archive-api.ts";
+import { isFromArchive } from "#api/archive/api.ts";
 import type { JobInfo, StepInfo, WorkflowRunInfo } from "#api/gateway/workflows.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
 import { pick } from "#sdk/pick.ts";
 import { gateSelector } from "#sdk/workflows/gate-selector.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { looksLikeError } from "#api/error-finder.ts";
+import { looksLikeError } from "#api/logs/error-finder.ts";
 import type { LogPiece } from "../logs/line-reader.ts";
 import { errorsIn, LogScanner } from "./log-report.ts";
 

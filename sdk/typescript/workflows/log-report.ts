@@ -1,7 +1,7 @@
 /** Extracts what people look for in the log of a step: its annotations, its errors and its summary. */
 
-import { ErrorFinder, withoutColors } from "#api/error-finder.ts";
 import type { Annotation, Excerpt, LogReport } from "#api/gateway/logs.ts";
+import { ErrorFinder, withoutColors } from "#api/logs/error-finder.ts";
 import { LineReader, type LogLine, type LogPiece } from "../logs/line-reader.ts";
 import { CommandReader, type WorkflowCommand } from "./commands.ts";
 

@@ -2,7 +2,7 @@ import { once, setMaxListeners } from "node:events";
 import { PassThrough } from "node:stream";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { withArchive } from "#kube/archive-client.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
 import type { LogOptions, OutputItem } from "#sdk/cluster/handle.ts";

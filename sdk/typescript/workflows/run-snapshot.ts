@@ -1,4 +1,4 @@
-import { isFromArchive } from "#api/archive-api.ts";
+import { isFromArchive } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
 import { controllerRevisions } from "#kube/builtin.ts";

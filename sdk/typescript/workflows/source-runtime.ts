@@ -1,7 +1,8 @@
 /** Chooses the Runtime whose artifact store receives the source of a Workflow. */
+
+import { describeStore } from "#api/artifacts/store-location.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { runtimes } from "#api/resources.ts";
-import { describeStore } from "#api/store-location.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isForbidden, StatusError } from "#kube/transport.ts";

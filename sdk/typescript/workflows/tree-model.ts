@@ -1,5 +1,4 @@
-import { type ArtifactLifetime, type ArtifactState, artifactState, ownLifetimeOf } from "#api/artifact-expiry.ts";
-import { isInQueue, queuedMsOf, runningMsOf, shownPhase } from "#api/job-times.ts";
+import { type ArtifactLifetime, type ArtifactState, artifactState, ownLifetimeOf } from "#api/artifacts/expiry.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run, RunPhase, RunStatus } from "#api/kinds/run.ts";
 import type {
@@ -11,10 +10,11 @@ import type {
   WorkflowRunPhase,
 } from "#api/kinds/workflow-run.ts";
 import type { Condition } from "#api/meta.ts";
-import { shownStepName } from "#api/step-title.ts";
-import { isTrial } from "#api/trials.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
-import { jobCountsWithSkipsOf, stepMessage, waitOf } from "#api/workflow-summary.ts";
+import { isInQueue, queuedMsOf, runningMsOf, shownPhase } from "#api/workflows/job-times.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { shownStepName } from "#api/workflows/step-title.ts";
+import { jobCountsWithSkipsOf, stepMessage, waitOf } from "#api/workflows/summary.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { formatDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
 import { cut, printable } from "../text.ts";

@@ -1,6 +1,6 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { watchObject } from "#kube/watch-object.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import type { UsedRuns } from "./used-runs.ts";

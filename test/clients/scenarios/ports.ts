@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import { podPorts } from "#api/pod-layout.ts";
+import { podPorts } from "#api/runtimes/pod-layout.ts";
 import type { Scenarios } from "../scenario.ts";
 
 /** Serves the session's files on a free port, and prints that port. */

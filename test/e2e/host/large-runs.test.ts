@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import { runtimes, workflowRuns } from "#api/resources.ts";
 import { configMaps, controllerRevisions, persistentVolumeClaims } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";

@@ -3,7 +3,7 @@
 import { readFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
-import type { ArchivedFamily } from "#api/archive-api.ts";
+import type { ArchivedFamily } from "#api/archive/api.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { secrets } from "#kube/builtin.ts";

@@ -4,14 +4,14 @@
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { findCondition } from "#api/conditions.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import { podContainers, podPaths } from "#api/pod-layout.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { pendingRestore, pendingSave } from "#api/workspace-save.ts";
+import { podContainers, podPaths } from "#api/runtimes/pod-layout.ts";
+import { findCondition } from "#api/status/conditions.ts";
+import { pendingRestore, pendingSave } from "#api/workspaces/save.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { inPod } from "#test/cluster/inside.ts";

@@ -1,8 +1,8 @@
 /** A Function with two replicas on three nodes, under continuous load through the gateway and the API server. */
 import { afterAll, beforeAll, beforeEach, expect, inject, test } from "vitest";
-import { aggregatedCallPath, functionMetricsPath } from "#api/function-api.ts";
-import { acceptsCalls, replicaSelector } from "#api/functions.ts";
-import { callPath, gatewayAddress } from "#api/gateway-api.ts";
+import { aggregatedCallPath, functionMetricsPath } from "#api/functions/api.ts";
+import { acceptsCalls, replicaSelector } from "#api/functions/replicas.ts";
+import { callPath, gatewayAddress } from "#api/gateway/api.ts";
 import { functions, runs, runtimes } from "#api/resources.ts";
 import { configMaps, pods } from "#kube/builtin.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";

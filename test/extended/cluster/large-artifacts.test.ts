@@ -2,8 +2,8 @@
 import { readdir, readFile } from "node:fs/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { podContainers } from "#api/pod-layout.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import type { Client } from "#kube/resource.ts";
 import { readyPods } from "#test/cluster/platform.ts";
 import { adminClient, apply, kubectl, until } from "#test/cluster/support.ts";

@@ -13,7 +13,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
-import { pendingSave } from "#api/workspace-save.ts";
+import { pendingSave } from "#api/workspaces/save.ts";
 import { cordonTimeOf } from "#controllers/pods.ts";
 import { pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";

@@ -1,9 +1,9 @@
 /** Gateway and console as the chart installs them. */
 import { Agent, request } from "undici";
 import { afterAll, beforeAll, expect, inject, onTestFinished, test } from "vitest";
-import { callPath } from "#api/gateway-api.ts";
+import { callPath } from "#api/gateway/api.ts";
 import { runs } from "#api/resources.ts";
-import { sessionPath, sessionProtocol } from "#api/session-api.ts";
+import { sessionPath, sessionProtocol } from "#api/sessions/api.ts";
 import type { Client } from "#kube/resource.ts";
 import type { MessageSocket } from "#kube/transport.ts";
 import { openWebSocket } from "#kube/web-socket.ts";

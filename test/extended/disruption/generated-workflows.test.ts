@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Client } from "#kube/resource.ts";
 import { bashRuntime, installPlatform, readyRuntime } from "#test/cluster/platform.ts";
 import { adminClient, apply, kubectl, nodeAddress, testNamespace } from "#test/cluster/support.ts";

@@ -1,9 +1,9 @@
 /** Tests administrator mistakes. Each is reported where an administrator would look, and clears once it is corrected. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { findCondition } from "#api/conditions.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Condition } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import {
   bashRun,
   bashRuntime,

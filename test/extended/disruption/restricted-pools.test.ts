@@ -1,11 +1,11 @@
 /** Tests pools on a full node, under quotas and admission policies, and after a restore. It runs alone because it fills a node. */
 import { beforeAll, expect, test } from "vitest";
-import { findCondition, isTrue } from "#api/conditions.ts";
 import type { Runtime, RuntimeSpec } from "#api/kinds/runtime.ts";
+import { wholeNumber } from "#api/kubernetes/quantity.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { wholeNumber } from "#api/quantity.ts";
 import { runs, runtimes } from "#api/resources.ts";
+import { findCondition, isTrue } from "#api/status/conditions.ts";
 import { pods, serviceAccounts } from "#kube/builtin.ts";
 import { held, letGo } from "#test/cluster/inside.ts";
 import {

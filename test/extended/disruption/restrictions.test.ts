@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { aggregatedCallPath } from "#api/function-api.ts";
+import { aggregatedCallPath } from "#api/functions/api.ts";
 import { annotations, apiVersion, labels } from "#api/labels.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { leases, networkPolicies } from "#kube/builtin.ts";

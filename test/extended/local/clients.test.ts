@@ -1,7 +1,7 @@
 /** Runs the scenarios in test/clients against every client, on one local cluster. `.ci/full clients` uses Kubernetes. */
 import { join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import { runtimes } from "#api/resources.ts";
 import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
 import { strictestConfinement } from "#runtime/testing/landlock.ts";

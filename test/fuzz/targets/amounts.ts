@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { wholeNumber } from "#api/quantity.ts";
+import { wholeNumber } from "#api/kubernetes/quantity.ts";
 import { formatDuration, parseDuration } from "#util/duration.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { mutatedText } from "../mutate.ts";

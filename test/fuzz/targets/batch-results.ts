@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { writeLedger } from "#api/batch-ledger.ts";
-import { firstSegmentOf } from "#api/batches.ts";
+import { firstSegmentOf } from "#api/batches/children.ts";
+import { writeLedger } from "#api/batches/ledger.ts";
 import { endOf, failure, resultLine } from "#runtime/agent/batches/item-result.ts";
 import { readResults } from "#runtime/agent/batches/read-results.ts";
 import { pageParser } from "#sdk/batches/page-parser.ts";

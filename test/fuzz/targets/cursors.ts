@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { startCursor } from "#api/log-api.ts";
+import { startCursor } from "#api/logs/api.ts";
 import { decodeCursor, encodeCursor, type LogPosition, podKey, runKey, start } from "#extension-api/logs/cursor.ts";
 import { parseLogQuery } from "#extension-api/logs/query.ts";
 import { StatusError } from "#kube/transport.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 import fc from "fast-check";
-import { encodeE2bKey } from "#api/e2b.ts";
+import { encodeE2bKey } from "#api/gateway/e2b.ts";
 import { interpreterPort } from "#gateway/e2b/router.ts";
 import type { E2bServerOptions } from "#gateway/e2b/server.ts";
 import { issueToken } from "#gateway/e2b/tokens.ts";

@@ -6,7 +6,7 @@ import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
 import fc from "fast-check";
 import { SessionRelay } from "#agent-link/session-relay.ts";
-import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
+import { callIdHeader, failureHeader } from "#api/gateway/api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, runtimes, workflows } from "#api/resources.ts";
 import { type ServeGatewayOptions, serveGateway } from "#gateway/server.ts";

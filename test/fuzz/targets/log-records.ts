@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { encodeRecords, type Printable } from "#api/log-lines.ts";
+import { encodeRecords, type Printable } from "#api/logs/lines.ts";
 import {
   encodeMessage,
   type LogRecord,
@@ -8,8 +8,8 @@ import {
   maxLineBytes,
   recordBytes,
   recordOpening,
-} from "#api/log-record.ts";
-import { RecordLine } from "#api/record-line.ts";
+} from "#api/logs/record.ts";
+import { RecordLine } from "#api/logs/record-line.ts";
 import { LineSplitter } from "#runtime/logs/splitter.ts";
 import { mutatedText } from "../mutate.ts";
 import { defineTarget } from "../target.ts";

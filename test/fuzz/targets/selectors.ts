@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type FieldRequirement, parseFieldSelector } from "#api/field-selector.ts";
-import { type LabelSelector, parseLabelSelector, SelectorError } from "#api/label-selector.ts";
+import { type FieldRequirement, parseFieldSelector } from "#api/kubernetes/field-selector.ts";
+import { type LabelSelector, parseLabelSelector, SelectorError } from "#api/kubernetes/label-selector.ts";
 import { mutatedText } from "../mutate.ts";
 import { defineTarget } from "../target.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type ClientMessage, sessionCloseCodes } from "#api/session-api.ts";
+import { type ClientMessage, sessionCloseCodes } from "#api/sessions/api.ts";
 import type { Session } from "#runtime/agent/sessions/session.ts";
 import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
 import { mutatedText } from "../mutate.ts";

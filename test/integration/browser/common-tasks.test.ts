@@ -5,7 +5,7 @@ import type { AxeResults } from "axe-core";
 import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { runs, workflowRuns, workflows } from "#api/resources.ts";

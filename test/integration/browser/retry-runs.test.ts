@@ -1,6 +1,6 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { isArchived } from "#api/archive-state.ts";
+import { isArchived } from "#api/archive/state.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { namespace } from "#test/integration/support/cluster.ts";

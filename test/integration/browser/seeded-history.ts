@@ -1,7 +1,7 @@
 /** A console for an API server and an archive without controllers, so that a test can store any history without executing it. */
 import type { JobStatus, WorkflowRun, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { jobResultsOf } from "#api/workflow-summary.ts";
+import { jobResultsOf } from "#api/workflows/summary.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { withExtensions } from "#apiserver/extensions.ts";
 import { createApiServer } from "#apiserver/index.ts";

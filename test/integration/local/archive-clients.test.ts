@@ -2,8 +2,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { isArchived } from "#api/archive-state.ts";
-import { gatewayAddress } from "#api/gateway-api.ts";
+import { isArchived } from "#api/archive/state.ts";
+import { gatewayAddress } from "#api/gateway/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { conditionOf, configMaps, persistentVolumeClaims, pods } from "#kube/builtin.ts";

@@ -1,7 +1,7 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { archivedWorkflowRuns } from "#api/archive-api.ts";
+import { archivedWorkflowRuns } from "#api/archive/api.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { systemConnect } from "#cli/system/connect.ts";
 import { namespace, workflowRun } from "../support/cluster.ts";

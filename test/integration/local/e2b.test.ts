@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { encodeE2bKey } from "#api/e2b.ts";
+import { encodeE2bKey } from "#api/gateway/e2b.ts";
 import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { e2bPython } from "#test/e2b/python.ts";

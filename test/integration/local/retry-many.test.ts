@@ -4,7 +4,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { executingAfterMs } from "#controllers/workflow-run/job/backlog.ts";
 import { timestamp } from "#util/time.ts";
 import { ControlPlane } from "../support/control-plane.ts";

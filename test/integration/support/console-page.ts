@@ -1,6 +1,6 @@
 import { Agent, fetch } from "undici";
 import { WebSocket } from "ws";
-import type { LogItem } from "#api/log-api.ts";
+import type { LogItem } from "#api/logs/api.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { type Ask, intentHeader, type ServerMessage } from "#console/protocol.ts";
 

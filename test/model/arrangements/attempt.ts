@@ -1,8 +1,8 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
-import type { RunFailureReason } from "#api/reasons.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
+import type { RunFailureReason } from "#api/status/reasons.ts";
 import { runLayout } from "#files/layout.ts";
 import { pods } from "#kube/builtin.ts";
 import { type AttemptEvent, newAttempt } from "#machines/attempt/machine.ts";

@@ -3,7 +3,7 @@ import { publish } from "#agent-link/agent-lease.ts";
 import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
 import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
-import { pendingRestore, pendingSave } from "#api/workspace-save.ts";
+import { pendingRestore, pendingSave } from "#api/workspaces/save.ts";
 import type { FaultRequest } from "#apiserver/index.ts";
 import { createPersistentWorkspace } from "#controllers/persistent-workspace/index.ts";
 import { type PersistentWorkspaceEvent, restorePersistentWorkspace } from "#machines/persistent-workspace/machine.ts";

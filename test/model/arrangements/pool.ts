@@ -1,7 +1,7 @@
-import { agentVersions } from "#api/agent-version.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
+import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { podTemplate } from "#controllers/runtime-pool/pod-template.ts";
 import { controllerReference, type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";

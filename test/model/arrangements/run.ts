@@ -1,7 +1,7 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { RunEndpoint, RunSpec } from "#api/kinds/run.ts";
 import { batches, persistentWorkspaces, runs } from "#api/resources.ts";
-import type { Retry } from "#api/runs.ts";
+import type { Retry } from "#api/runs/spec.ts";
 import { createInformers, startInformers } from "#controllers/informers.ts";
 import { createRunRecovery } from "#controllers/run-recovery/index.ts";
 import { createScheduler } from "#controllers/scheduler/index.ts";

@@ -1,4 +1,4 @@
-import { encodeMessage } from "#api/session-api.ts";
+import { encodeMessage } from "#api/sessions/api.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { AgentWorld } from "#test/integration/support/agent-world.ts";
 

@@ -1,4 +1,4 @@
-import type { SessionOperation } from "#api/session-api.ts";
+import type { SessionOperation } from "#api/sessions/api.ts";
 import { newSessionOperation, type SessionOperationEvent } from "#machines/session-operation/machine.ts";
 import { InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";

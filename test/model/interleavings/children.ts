@@ -1,8 +1,8 @@
-import { agentVersions } from "#api/agent-version.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
-import { retryOf } from "#api/runs.ts";
+import { retryOf } from "#api/runs/spec.ts";
+import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { type Seen, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";

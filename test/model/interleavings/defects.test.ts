@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { advance } from "#controllers/workflow-run/run/advance.ts";
 import type { Found, ObservedState } from "#controllers/workflow-run/run/context.ts";
 import { reconcileWorkspace } from "./children.ts";

@@ -1,7 +1,7 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowActions } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { createActionInbox } from "#controllers/workflow-run/actions/inbox.ts";
 import { createEffects, type EffectsOptions } from "#controllers/workflow-run/children/effects.ts";

@@ -2,7 +2,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { annotations } from "#api/labels.ts";
 import { runs } from "#api/resources.ts";
-import { pendingRestore, pendingSave, reportOn, type TransferReport } from "#api/workspace-save.ts";
+import { pendingRestore, pendingSave, reportOn, type TransferReport } from "#api/workspaces/save.ts";
 import { all, hasStarted, type Objects } from "./objects.ts";
 
 type PodState = "cordoned" | "uncordoned" | "terminating" | "deleted";

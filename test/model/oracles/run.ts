@@ -1,4 +1,4 @@
-import type { Retry } from "#api/runs.ts";
+import type { Retry } from "#api/runs/spec.ts";
 import { parseTime } from "#util/time.ts";
 import {
   always,

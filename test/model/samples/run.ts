@@ -1,5 +1,5 @@
 import type { AnyMachineSnapshot } from "xstate";
-import type { Retry } from "#api/runs.ts";
+import type { Retry } from "#api/runs/spec.ts";
 import { type RunEvent, type RunSnapshot, restoreRun } from "#machines/run/machine.ts";
 import { artifact, at, type Samples, type Walk } from "./samples.ts";
 

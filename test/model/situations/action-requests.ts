@@ -1,9 +1,9 @@
 /** WorkflowActions with their runs. The observers and the real controllers are tested with the same objects. */
 
-import { causes } from "#api/causes.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { causes } from "#api/status/causes.ts";
 import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import type { Skip } from "#machines/workflow-action/skip-rules.ts";

@@ -1,8 +1,8 @@
-import { type Ledger, readLedger } from "#api/batch-ledger.ts";
+import { type Ledger, readLedger } from "#api/batches/ledger.ts";
+import { packIndexes } from "#api/batches/packed-indexes.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { packIndexes } from "#api/packed-indexes.ts";
 import { type Accounted, account } from "#controllers/batch/account.ts";
 import { batchObservers } from "#controllers/batch/observe.ts";
 import type { Seen } from "#controllers/batch/seen.ts";

@@ -1,7 +1,7 @@
-import { groupsAnnotation } from "#api/concurrency-groups.ts";
 import type { ConcurrencyStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { groupsAnnotation } from "#api/workflows/concurrency-groups.ts";
 import { watchGroups } from "#controllers/workflow-run/concurrency/groups.ts";
 import { groupObservers, type ObservedGroup } from "#controllers/workflow-run/concurrency/observe-group.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";

@@ -6,7 +6,7 @@ import type {
 } from "#api/kinds/persistent-workspace.ts";
 import { annotations, workspaceFinalizer } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
-import type { RetryReport, TransferReport } from "#api/workspace-save.ts";
+import type { RetryReport, TransferReport } from "#api/workspaces/save.ts";
 import type { SeenPod } from "#controllers/persistent-workspace/dedicated-pod.ts";
 import { type Seen, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import { makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";

@@ -4,7 +4,7 @@ import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { workflowMetrics } from "#controllers/workflow-metrics.ts";
 import type { Rule } from "../rules/rule.ts";
 import { entriesOf } from "../workloads/schedules.ts";

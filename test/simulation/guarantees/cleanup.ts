@@ -1,8 +1,8 @@
 /** Guarantee 3: cleanup runs, unless the run was terminated, the job's files are lost, or the time for cleanup is used up. */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
-import { holdsRuns } from "#api/workspace-save.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { holdsRuns } from "#api/workspaces/save.ts";
 import type { Change } from "#apiserver/index.ts";
 import { parseTime } from "#util/time.ts";
 import type { Rule } from "../rules/rule.ts";

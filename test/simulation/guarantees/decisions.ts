@@ -1,7 +1,7 @@
 /** Guarantee 6: work that was rejected, stopped or replaced never restarts automatically, at any depth of calls. */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Rule } from "../rules/rule.ts";
 import type { World } from "../world.ts";
 import { allStepsOf, appliedBy, attemptOf, type JobView, jobsOf, onRunUpdate, selects } from "./views.ts";

@@ -1,7 +1,7 @@
 /** Guarantee 5: no output, artifact or variable of a discarded attempt is visible. */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { workspaceNameOf } from "#controllers/workflow-run/job/workspace.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { Rule } from "../rules/rule.ts";

@@ -1,10 +1,10 @@
 /** Guarantee 9: a job that nothing else holds back starts promptly if a suitable Pod has unreserved capacity. */
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { annotations, labels } from "#api/labels.ts";
-import type { Amounts } from "#api/quantity.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
-import { isTerminal, requestsOf } from "#api/runs.ts";
+import { isTerminal, requestsOf } from "#api/runs/spec.ts";
 import { conditionOf, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import { parseTime } from "#util/time.ts";
 import type { Rule } from "../rules/rule.ts";

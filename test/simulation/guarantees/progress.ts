@@ -2,7 +2,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { batches, persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { World } from "../world.ts";
 import { holdersOf } from "./concurrency.ts";
 import { deadlinesOf } from "./timeouts.ts";

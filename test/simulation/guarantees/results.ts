@@ -1,7 +1,7 @@
 /** Guarantee 2: success means that all work is done, and `Skipped` means that the work never started. */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Rule } from "../rules/rule.ts";
 import type { World } from "../world.ts";
 import { conditionValue } from "./conditions.ts";

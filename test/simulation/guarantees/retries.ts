@@ -5,7 +5,7 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { jsonEqual } from "#util/json.ts";
 import type { Rule } from "../rules/rule.ts";
 import type { World } from "../world.ts";

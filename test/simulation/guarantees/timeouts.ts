@@ -2,7 +2,7 @@
 
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { parseDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
 import type { Rule } from "../rules/rule.ts";

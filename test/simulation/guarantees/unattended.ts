@@ -1,6 +1,6 @@
 /** Guarantee 8: a run keeps its scheduled time, and its Workflow reports how it ended. */
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Rule } from "../rules/rule.ts";
 import { maxSkewMs, type World } from "../world.ts";
 import { onRunUpdate, ownerOf } from "./views.ts";

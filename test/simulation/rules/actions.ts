@@ -2,7 +2,7 @@ import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Change } from "#apiserver/index.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";

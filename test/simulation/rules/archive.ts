@@ -1,8 +1,8 @@
-import { hasArchiveFinalizer } from "#api/archive-state.ts";
+import { hasArchiveFinalizer } from "#api/archive/state.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Change } from "#apiserver/index.ts";
 import { deletionTimeoutMs } from "#controllers/archive/controller.ts";
 import { jsonEqual } from "#util/json.ts";

@@ -1,7 +1,7 @@
-import { batchEntry } from "#api/batches.ts";
-import { inputArtifacts } from "#api/input-artifacts.ts";
+import { inputArtifacts } from "#api/artifacts/input-artifacts.ts";
+import { batchEntry } from "#api/batches/children.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";

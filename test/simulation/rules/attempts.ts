@@ -1,6 +1,6 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { isTerminal, retryOf } from "#api/runs.ts";
+import { isTerminal, retryOf } from "#api/runs/spec.ts";
 import type { Change } from "#apiserver/index.ts";
 import { type ExecutionExit, type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 import { jsonEqual } from "#util/json.ts";

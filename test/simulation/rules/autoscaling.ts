@@ -1,7 +1,7 @@
 import { annotations } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
-import { capacityOf } from "#api/runtimes.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";

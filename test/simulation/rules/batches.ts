@@ -1,5 +1,5 @@
-import { readLedger, succeededOf, unfinishedOf } from "#api/batch-ledger.ts";
-import { completionsOf, hasBatchEnded, isBatchDone, linesOf, listedSpec } from "#api/batches.ts";
+import { completionsOf, hasBatchEnded, isBatchDone, linesOf, listedSpec } from "#api/batches/children.ts";
+import { readLedger, succeededOf, unfinishedOf } from "#api/batches/ledger.ts";
 import type { ItemResult, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";

@@ -1,8 +1,8 @@
 import type { Run } from "#api/kinds/run.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { annotations } from "#api/labels.ts";
-import type { Amounts } from "#api/quantity.ts";
 import { runs } from "#api/resources.ts";
-import { requestsOf } from "#api/runs.ts";
+import { requestsOf } from "#api/runs/spec.ts";
 import type { Change } from "#apiserver/index.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { resourceOf, type World } from "../world.ts";

@@ -2,10 +2,9 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
-import type { Amounts } from "#api/quantity.ts";
-import type { WaitingReason } from "#api/reasons.ts";
 import {
   batches,
   persistentWorkspaces,
@@ -15,10 +14,11 @@ import {
   workflowRuns,
   workflows,
 } from "#api/resources.ts";
-import { isTerminal, requestsOf } from "#api/runs.ts";
-import { autoscalingOf, capacityOf, replicasOf } from "#api/runtimes.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
-import { awaitsFirstRun } from "#api/workspace-binding.ts";
+import { isTerminal, requestsOf } from "#api/runs/spec.ts";
+import { autoscalingOf, capacityOf, replicasOf } from "#api/runtimes/spec.ts";
+import type { WaitingReason } from "#api/status/reasons.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { awaitsFirstRun } from "#api/workspaces/binding.ts";
 import { conditionOf, controllerRevisions, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { executionKey } from "#runtime/executor-client.ts";

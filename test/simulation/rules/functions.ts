@@ -1,10 +1,10 @@
-import { findCondition } from "#api/conditions.ts";
-import { acceptsCalls, isReplicaOf } from "#api/functions.ts";
+import { acceptsCalls, isReplicaOf } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { functions, runs } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { controllerRevisions, pods } from "#kube/builtin.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";

@@ -1,4 +1,4 @@
-import type { Amounts } from "#api/quantity.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import type { Change } from "#apiserver/index.ts";
 import type { Files } from "#files/port.ts";
 import type { ExecuteRequest, ExecutionExit, ExecutionId } from "#runtime/executor-client.ts";

@@ -4,7 +4,7 @@ import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
 import { entryKey } from "../workloads/schedules.ts";
 import { maxSkewMs, resourceOf, type World } from "../world.ts";

@@ -1,6 +1,6 @@
 import type { JobStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Change } from "#apiserver/index.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { jsonEqual } from "#util/json.ts";

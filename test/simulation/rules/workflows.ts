@@ -1,8 +1,8 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { isTerminal } from "#api/runs/spec.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Change } from "#apiserver/index.ts";
 import { isActive, isBad } from "#machines/work/derive.ts";
 import { jsonEqual } from "#util/json.ts";

@@ -2,7 +2,7 @@ import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import { generateRetry, generateSkip } from "#test/workflows/generator/retry.ts";
 import { outputNames } from "#test/workflows/interpreter/skip.ts";
 import type { Dice } from "../dice.ts";

@@ -1,4 +1,4 @@
-import { demandRef } from "#api/function-demand.ts";
+import { demandRef } from "#api/functions/demand.ts";
 import type { FunctionSpec, FunctionTemplate } from "#api/kinds/function.ts";
 import { labels } from "#api/labels.ts";
 import { functions, runs, runtimes } from "#api/resources.ts";

@@ -1,7 +1,7 @@
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runtimePodTopology } from "#api/labels.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import type { Dice } from "../dice.ts";
 import type { Person } from "./person.ts";
 

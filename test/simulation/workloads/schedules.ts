@@ -1,6 +1,6 @@
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
 import type { Dice } from "../dice.ts";
 import type { World } from "../world.ts";

@@ -2,7 +2,7 @@ import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { actions, batches, persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { generateWithCleanup } from "#test/workflows/generator/pipeline.ts";
 import type { Dice } from "../dice.ts";

@@ -1,7 +1,7 @@
 /** The inputs of the stored Workflow: the inputs of the file, and inputs with which `--set` overrides `github` and `vars`. */
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { boundOf } from "#api/schema.ts";
+import { boundOf } from "#api/schema/kind.ts";
 import { clip } from "#util/text.ts";
 import { usageOf } from "../../expressions/usage.ts";
 import { convertInput } from "../../inputs.ts";

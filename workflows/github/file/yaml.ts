@@ -11,7 +11,7 @@ import {
   visit,
   type YAMLError,
 } from "yaml";
-import { fieldPath, type PathSegment } from "#api/field-error.ts";
+import { fieldPath, type PathSegment } from "#api/kubernetes/field-error.ts";
 import { checkYamlNesting, YamlNestingError } from "#util/yaml-nesting.ts";
 import type { Json, Scalar } from "../../runner-protocol.ts";
 import { error, type Finding, type Position, warning } from "./model.ts";

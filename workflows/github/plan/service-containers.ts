@@ -1,7 +1,7 @@
 /** Converts the `services` of a job to containers. Only the image, `env`, the health check and a non-root user apply, so a file cannot widen their access. */
 import type { PodService } from "#api/kinds/persistent-workspace.ts";
 import type { EnvVar } from "#api/kinds/run.ts";
-import { requestedUser } from "#api/service-users.ts";
+import { requestedUser } from "#api/workspaces/service-users.ts";
 import type { StepRequest } from "../../runner-protocol.ts";
 import { emptyJobState } from "../runner/job-state.ts";
 import { scopeOf } from "../runner/scope.ts";

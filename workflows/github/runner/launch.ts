@@ -1,5 +1,5 @@
 /** How a child Run starts the step runner. The controller imports this file, so it must not import the runner itself. */
-import { podPaths } from "#api/pod-layout.ts";
+import { podPaths } from "#api/runtimes/pod-layout.ts";
 import type { StepRequest } from "../../runner-protocol.ts";
 
 /** The limit on `source.inline`. */

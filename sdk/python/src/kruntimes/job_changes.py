@@ -1,4 +1,4 @@
-"""Rebuilds the jobs of a large WorkflowRun from the format of `api/job-changes.ts`. This module performs no I/O."""
+"""Rebuilds the jobs of a large WorkflowRun from the format of `api/workflows/job-changes.ts`. This module performs no I/O."""
 
 from __future__ import annotations
 

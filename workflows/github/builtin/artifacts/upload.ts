@@ -2,8 +2,8 @@
 
 import { copyFileSync, existsSync, mkdirSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import { maxRetentionDays } from "#api/artifact-retention.ts";
-import { checkArtifactName } from "#api/paths.ts";
+import { maxRetentionDays } from "#api/artifacts/retention.ts";
+import { checkArtifactName } from "#api/validation/paths.ts";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { parsePatterns, searchRoots } from "../../runner/glob-patterns.ts";
 import { StepError } from "../../runner/step-error.ts";

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { chmodSync, existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import type { CacheRequest, CacheResponse } from "#api/cache-api.ts";
+import type { CacheRequest, CacheResponse } from "#api/artifacts/cache-api.ts";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { readText } from "../files.ts";
 import { pack, unpack, versionOf } from "./archive.ts";

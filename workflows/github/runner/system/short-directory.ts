@@ -4,7 +4,7 @@
  */
 import { spawn } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
-import { helperVariable } from "#api/environment.ts";
+import { helperVariable } from "#api/runs/environment.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import type { JobDirectories } from "../built-in.ts";
 import type { Environment } from "../secrets.ts";

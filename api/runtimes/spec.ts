@@ -1,0 +1,102 @@
+import { parseDuration } from "#util/duration.ts";
+import type { RunSpec } from "../kinds/run.ts";
+import type { Runtime, RuntimeSpec } from "../kinds/runtime.ts";
+import { type Amounts, amountOf, amountsOf, formatAmount, type Quantities } from "../kubernetes/quantity.ts";
+
+/** Accessors for a Runtime's spec, with defaults applied. */
+
+/** The default number of concurrent Runs per Pod. */
+export const defaultRuns = 2;
+
+/** The default drain timeout: five minutes. */
+export const defaultDrainMs = 300_000;
+
+/**
+ * Returns the logical capacity of each Pod. By default, it has `runs: 2`, and the memory limit of the runtime container as
+ * `memory`. Returns `undefined` if an amount is invalid, which admission rejects.
+ */
+export function capacityOf(spec: Partial<Pick<RuntimeSpec, "capacity" | "template">>): Amounts | undefined {
+  const container = spec.template?.spec.containers[0] as { resources?: { limits?: Quantities } } | undefined;
+  const memory = amountOf("memory", container?.resources?.limits?.memory ?? 0);
+  return amountsOf({ runs: defaultRuns, ...(memory ? { memory } : {}), ...spec.capacity?.resources });
+}
+
+/** Returns why even an empty Pod of the Runtime is too small for the requests, or `undefined` if they fit. */
+export function whyNeverFits(work: Pick<RunSpec, "resources">, runtime: Runtime | undefined): string | undefined {
+  if (runtime === undefined || work.resources?.requests === undefined) return undefined;
+  const capacity = new Map(Object.entries(capacityOf(runtime.spec) ?? {}));
+  for (const [name, amount] of Object.entries(amountsOf(work.resources.requests) ?? {})) {
+    const available = capacity.get(name) ?? 0;
+    if (amount <= available) continue;
+    const isDerived = name === "memory" && runtime.spec.capacity?.resources?.memory === undefined;
+    const setting = isDerived ? "the memory limit of its runtime container" : `its spec.capacity.resources.${name}`;
+    const detail =
+      available === 0
+        ? `no ${name}; remove the request, or set ${setting}`
+        : `${formatAmount(name, available)}; request less, or raise ${setting}`;
+    return `the request for ${name} ${formatAmount(name, amount)} can never fit, because a Pod of Runtime ${runtime.metadata.name} offers ${detail}`;
+  }
+  return undefined;
+}
+
+/** Returns the number of warm Pods in the pool. */
+export function replicasOf(spec: Pick<RuntimeSpec, "replicas">): number {
+  return spec.replicas ?? 1;
+}
+
+/** The default idle timeout: five minutes. */
+const defaultIdleMs = 300_000;
+
+export interface Autoscaling {
+  readonly minReplicas: number;
+  readonly maxReplicas: number;
+  readonly spareSlots: number;
+  readonly idleTimeoutMs: number;
+}
+
+/** Returns the autoscaling settings, or `undefined` if the pool has a fixed size. */
+export function autoscalingOf(spec: Pick<RuntimeSpec, "autoscaling" | "replicas">): Autoscaling | undefined {
+  if (spec.autoscaling === undefined) return undefined;
+  const { minReplicas = replicasOf(spec), maxReplicas, spareSlots = 0, idleTimeout } = spec.autoscaling;
+  return { minReplicas, maxReplicas, spareSlots, idleTimeoutMs: parseDuration(idleTimeout) ?? defaultIdleMs };
+}
+
+/** Returns the number of Pods that the pool should have now. */
+export const desiredReplicasOf = ({ spec, status }: Pick<Runtime, "spec" | "status">): number =>
+  spec.autoscaling === undefined
+    ? replicasOf(spec)
+    : (status?.desiredReplicas ?? spec.autoscaling.minReplicas ?? replicasOf(spec));
+
+/** Returns how many of a pool's Pods a rollout may remove before their replacements are ready. */
+export function maxUnavailableOf({ rollout }: Pick<RuntimeSpec, "rollout">, pods: number): number {
+  const { maxUnavailable = 1 } = rollout ?? {};
+  return typeof maxUnavailable === "number"
+    ? maxUnavailable
+    : Math.ceil((Number.parseInt(maxUnavailable, 10) * pods) / 100);
+}
+
+/** Returns how long a Pod that is being replaced may keep its work, in milliseconds. */
+export function drainTimeoutOf(spec: Pick<RuntimeSpec, "drain">): number {
+  return parseDuration(spec.drain?.timeout) ?? defaultDrainMs;
+}
+
+/** Returns how long a rollout or a scale-down waits for the tasks and workspaces of a Pod, in milliseconds. */
+export function waitTimeoutOf(spec: Pick<RuntimeSpec, "drain" | "rollout">): number {
+  return Math.max(parseDuration(spec.rollout?.waitTimeout) ?? 6 * 3_600_000, drainTimeoutOf(spec));
+}
+
+/**
+ * Returns the space for stored logs in a Runtime's artifact store, in bytes, or 0 if logs are not stored. The default leaves most
+ * of a small claim for artifacts.
+ */
+export const logBudgetOf = ({ artifactStore }: RuntimeSpec): number =>
+  artifactStore === undefined ? 0 : (artifactStore.logBudgetBytes ?? 256 * 1024 * 1024);
+
+/** Returns the number of warm isolated Pods and the maximum number. The default maximum allows a replacement for each warm Pod. */
+export function isolatedPodsOf(spec: Pick<RuntimeSpec, "isolatedPods" | "replicas" | "autoscaling">): {
+  warm: number;
+  max: number;
+} {
+  const { warm = 0, max = (spec.autoscaling?.maxReplicas ?? replicasOf(spec)) + 2 * warm } = spec.isolatedPods ?? {};
+  return { warm, max };
+}

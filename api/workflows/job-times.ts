@@ -1,0 +1,37 @@
+/** Divides the time of a job into waiting behind other work and running. Only the running time counts toward its timeout. */
+import { parseTime } from "#util/time.ts";
+import type { JobPhase, JobStatus, StepPhase, StepStatus } from "../kinds/workflow-run.ts";
+
+/** Anything else with a start and an end, such as a step, has no time in the queue. */
+export type JobTimes = Readonly<Pick<JobStatus, "startTime" | "completionTime" | "queuedSince" | "queuedMs">>;
+
+/** Returns how long the job has waited behind other work, including a wait that has not ended. */
+export function queuedMsOf({ queuedMs = 0, queuedSince, completionTime }: JobTimes, now: number): number {
+  const end = parseTime(completionTime) ?? now;
+  return queuedMs + Math.max(0, end - (parseTime(queuedSince) ?? end));
+}
+
+/** Returns the time from the start to the end, or to now, without the time in the queue. Returns undefined before the start. */
+export function runningMsOf(times: JobTimes, now: number): number | undefined {
+  const start = parseTime(times.startTime);
+  if (start === undefined) return undefined;
+  const end = parseTime(times.completionTime) ?? now;
+  return Math.max(0, end - start - queuedMsOf(times, now));
+}
+
+/** Returns when a run, a job or a step times out, or undefined if it has no timeout, has not started, or is in the queue. */
+export function deadlineOf(times: JobTimes, timeoutMs: number | undefined): number | undefined {
+  const start = parseTime(times.startTime);
+  if (timeoutMs === undefined || start === undefined || times.queuedSince !== undefined) return undefined;
+  return start + (times.queuedMs ?? 0) + timeoutMs;
+}
+
+/** Whether the job is still waiting behind other work. A job that ended in the queue can keep its `queuedSince`. */
+export const isInQueue = ({ queuedSince, completionTime }: JobTimes): boolean =>
+  queuedSince !== undefined && completionTime === undefined;
+
+/** Returns the phase to display for a job, or for one of its steps. Both are stored as `Running` while the job waits for a Pod. */
+export function shownPhase(job: JobStatus, step?: Pick<StepStatus, "phase">): JobPhase | StepPhase {
+  const { phase } = step ?? job;
+  return phase === "Running" && job.queuedSince !== undefined ? "Queued" : phase;
+}

@@ -1,0 +1,28 @@
+import { expect, test } from "vitest";
+import type { JobStatus } from "../kinds/workflow-run.ts";
+import { jobCountsOf, waitOf } from "./summary.ts";
+
+const succeeded: JobStatus = { phase: "Succeeded" };
+const failed: JobStatus = { phase: "Failed" };
+
+test.each<[string, JobStatus[]]>([
+  ["4/4 jobs", [succeeded, succeeded, { phase: "Skipped" }, { ...failed, continued: true }]],
+  ["1/4 jobs, 3 failed", [succeeded, { ...failed, instances: 3 }, failed, failed, failed]],
+  [
+    "1/4 jobs, 1 failed, 1 cancelled",
+    [{ ...failed, continued: true }, failed, { phase: "Cancelled" }, { phase: "Skipped" }],
+  ],
+  ["0/1 jobs, 1 cancelled", [{ phase: "Skipped", reason: "Stopped" }]],
+])("a run that has no stored jobResults reads %s", (counts, jobs) => {
+  expect(jobCountsOf({ progress: "4/4", jobs: Object.fromEntries(jobs.entries()) })).toBe(counts);
+});
+
+test("a job without a Runtime takes precedence over a concurrency group, until the job ends", () => {
+  const job = { reason: "RuntimeNotFound", message: "Runtime bsh does not exist" };
+  const concurrency = [{ phase: "Pending" as const, group: "g", joinTime: "", job: "b", message: "g is busy" }];
+  expect(waitOf({ concurrency, jobs: { a: { ...job, phase: "Queued" } } })).toEqual({
+    reason: "RuntimeNotFound",
+    message: "job a: Runtime bsh does not exist",
+  });
+  expect(waitOf({ concurrency, jobs: { a: { ...job, phase: "Cancelled" } } })?.reason).toBe("WaitsForGroup");
+});
