@@ -6,7 +6,8 @@ import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { createControllers } from "./index.ts";
 
 test("a resync reconciles unfinished objects without changing them, and skips finished Runs", async () => {
-  const [plane, life] = [new ControlPlane(), new AbortController()];
+  const plane = new ControlPlane();
+  const life = new AbortController();
   onTestFinished(() => life.abort());
   const { client, clock } = plane;
   const metadata = { name: "a", namespace: "default" };

@@ -28,7 +28,8 @@ test("the published CA follows the mounted file, and the address is unchanged", 
     await clock.advance(10_000);
     return (await client.of(configMaps).get(gatewayAddress)).data;
   };
-  const [first, second] = [makeCertificate("first").cert, makeCertificate("second").cert];
+  const first = makeCertificate("first").cert;
+  const second = makeCertificate("second").cert;
   await writeFile(file, first);
   void publishCa(() => readOptionalCa(file), { client, clock, logger: silentLogger, signal: stop.signal });
   const url = "https://gateway.example.com";

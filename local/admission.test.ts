@@ -145,7 +145,8 @@ test("WorkflowActions and WorkflowRuns record their creator, who cannot be forge
 test("a user whose name or groups exceed the limits can still stop a run", async () => {
   const recorded = async (user: typeof tokenUser) =>
     (await arrange().as(user).of(workflowActions).create(stop)).spec.requester;
-  const [long, groups] = ["x".repeat(513), Array.from({ length: 600 }, (_, index) => `group-${index}`)];
+  const long = "x".repeat(513);
+  const groups = Array.from({ length: 600 }, (_, index) => `group-${index}`);
   expect(await recorded({ username: long })).toBeUndefined();
   expect(await recorded({ username: "ann", groups: [long, ...groups] })).toEqual({
     username: "ann",

@@ -133,7 +133,8 @@ test("the test controls the reported health", async () => {
 });
 
 test("the same seed gives the same boot ids", () => {
-  const [one, two] = [simulation({ durationMs: 1 }), simulation({ durationMs: 1 })];
+  const one = simulation({ durationMs: 1 });
+  const two = simulation({ durationMs: 1 });
   expect(one.executor.bootId).toBe(two.executor.bootId);
   const before = one.executor.bootId;
   one.executor.boot();

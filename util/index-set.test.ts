@@ -21,7 +21,10 @@ test("the operations match the results of a Set, and return canonical ranges", (
   fc.assert(
     fc.property(numbers, numbers, fc.nat(300), (left, right, number) => {
       const canonical = (set: Set<number>) => setOf([...set].sort((a, b) => a - b));
-      const [a, b, x, y] = [setOf(left), setOf(right), new Set(left), new Set(right)];
+      const a = setOf(left);
+      const b = setOf(right);
+      const x = new Set(left);
+      const y = new Set(right);
       expect(unite(a, b)).toEqual(canonical(new Set([...left, ...right])));
       expect(intersect(a, b)).toEqual(setOf(left.filter((index) => y.has(index))));
       expect(subtract(a, b)).toEqual(setOf(left.filter((index) => !y.has(index))));

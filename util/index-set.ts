@@ -86,7 +86,8 @@ export function parseIndexes(text: string): IndexSet | undefined {
   const set: number[] = [];
   for (const range of text === "" ? [] : text.split(",")) {
     const [, first, last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(range) ?? [];
-    const [start, end] = [Number(first), Number(last) + 1];
+    const start = Number(first);
+    const end = Number(last) + 1;
     if (!(start < end && start >= (set.at(-1) ?? 0))) return undefined;
     if (set.at(-1) === start) set[set.length - 1] = end;
     else set.push(start, end);

@@ -1,6 +1,7 @@
 /** Counts the leading items for which `isBefore` holds, by binary search. It must not hold for any later item. */
 export function partitionPoint<T>(items: ArrayLike<T>, isBefore: (item: T) => boolean): number {
-  let [low, high] = [0, items.length];
+  let low = 0;
+  let high = items.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (isBefore(items[middle] as T)) low = middle + 1;

@@ -42,7 +42,8 @@ export function pathRewriter(all: readonly PathMove[], TooLarge: new (message: s
       "g",
     );
   // In compiled code, any byte can follow a string.
-  const [inText, inCode] = [anySource("(?![\\w-]|\\.\\w)"), anySource("")];
+  const inText = anySource("(?![\\w-]|\\.\\w)");
+  const inCode = anySource("");
 
   return (path, content) => {
     if (!needles.some((needle) => content.includes(needle))) return content;

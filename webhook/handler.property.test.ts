@@ -122,7 +122,8 @@ test("the controller is admitted only if owner, UID, labels and job all match, r
   await fc.assert(
     fc.asyncProperty(child, child, fc.constantFrom("w-uid", "w-uid", "new"), async (ofRun, ofWorkspace, liveUid) => {
       const live = { ...owner, metadata: { ...owner.metadata, uid: liveUid } };
-      const [asked, there] = [childMeta("r", ofRun), childMeta("shared", ofWorkspace)];
+      const asked = childMeta("r", ofRun);
+      const there = childMeta("shared", ofWorkspace);
       const { handle } = webhook((path) => {
         if (path.endsWith("/subjectaccessreviews")) return { status: { allowed: true } };
         if (path.includes("/workflowruns/")) return path.endsWith("/w") ? live : notFound();

@@ -96,7 +96,8 @@ type Read<T> = (namespace: string, name: string) => Promise<T | undefined>;
 function reusing<T>(read: Read<T>, clock: Clock): Read<T> {
   const known = new BoundedMap<string, { readonly object: T; readonly at: number }>(32);
   return async (namespace, name) => {
-    const [key, at] = [`${namespace}/${name}`, clock.monotonic()];
+    const key = `${namespace}/${name}`;
+    const at = clock.monotonic();
     const last = known.get(key);
     if (last !== undefined && at - last.at < reuseMs) return last.object;
     const object = await read(namespace, name);

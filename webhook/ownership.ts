@@ -28,7 +28,8 @@ export function missingProof(
   workspace: KubeObject,
   workflowRun: KubeObject | undefined,
 ): string | undefined {
-  const [ofRun, ofWorkspace] = [controllingWorkflowRun(run), controllingWorkflowRun(workspace)];
+  const ofRun = controllingWorkflowRun(run);
+  const ofWorkspace = controllingWorkflowRun(workspace);
   if (ofRun === undefined) return "the Run is not controlled by a WorkflowRun";
   if (ofWorkspace === undefined) return "the workspace is not controlled by a WorkflowRun";
   const { name, uid } = ofRun;

@@ -79,7 +79,8 @@ const snapshot = withUid(snapshotOf(run, workflow));
 const unavailable = () => Promise.reject(new Error("unavailable"));
 const missing = { workflowRun: async () => undefined, archivedRun: async () => undefined };
 const archived = { ...missing, archivedRun: async () => ({ workflowRun: run, snapshot }) };
-const [code, ordinary] = [{ github_server_url: "b" }, { version: "2" }];
+const code = { github_server_url: "b" };
+const ordinary = { version: "2" };
 const withServer = { ...run, spec: { ...run.spec, inputs: { ...ordinary, ...code } } };
 
 test.each<[string, object, Partial<Lookups>, string]>([

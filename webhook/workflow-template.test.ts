@@ -37,7 +37,8 @@ test("replacing the Workflow of another repository causes a warning", async () =
     const { specs } = importGithub("on: push\njobs: {a: {runs-on: bash, steps: [{run: x}]}}", undefined, { settings });
     return { ...workflow(), spec: specs.ci };
   };
-  const [oldObject, object] = [of("https://one.example"), of("https://two.example")];
+  const oldObject = of("https://one.example");
+  const object = of("https://two.example");
   const request = {
     operation: "UPDATE",
     kind: "Workflow",

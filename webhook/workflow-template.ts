@@ -70,7 +70,8 @@ async function newErrors<T extends Workflow | Action>(
 
 /** This is not an error, because a repository can be renamed. */
 function repositoryWarnings({ object, oldObject }: Review<Workflow>): string[] {
-  const [before, after] = [oldObject && importedFrom(oldObject.spec), importedFrom(object.spec)];
+  const before = oldObject && importedFrom(oldObject.spec);
+  const after = importedFrom(object.spec);
   if (before === undefined || after === undefined || before === after) return [];
   return [`this Workflow of ${after} replaces a Workflow of ${before}; to keep both, give them different names`];
 }

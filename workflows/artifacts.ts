@@ -169,7 +169,8 @@ export function unreadable({ driver, location }: ArtifactRef, { name, spec }: St
   if (store.driver !== driver)
     return `the artifact was stored with driver ${driver}, while Runtime "${name}" uses driver ${store.driver}`;
   const { container: what, containerOf } = storeLocations[driver];
-  const [at, own] = [containerOf(location), containerOf(store)];
+  const at = containerOf(location);
+  const own = containerOf(store);
   // A reference need not name the claim.
   return at === undefined || at === own
     ? undefined

@@ -34,7 +34,8 @@ export function following(
     const problem = tangled(name, templates);
     return problem ?? usedPlan(`Workflow "${name}"`, yield* compile(spec, { ...where, path: "spec" }, uses));
   }
-  const [actions, workflows] = [new Once(action), new Once(workflow)];
+  const actions = new Once(action);
+  const workflows = new Once(workflow);
   const uses: Uses = {
     action: (name) => finish(actions.find(name)),
     workflow: (name) => finish(workflows.find(name)),

@@ -219,8 +219,10 @@ function checkSource(
  * product of their lengths.
  */
 export function fitsPattern(name: string, pattern: string): boolean {
-  const [text, wanted] = [[...name], [...pattern]];
-  let [at, next] = [0, 0];
+  const text = [...name];
+  const wanted = [...pattern];
+  let at = 0;
+  let next = 0;
   /** The position after the last `*`, and how far that star matches. */
   let star: { next: number; at: number } | undefined;
   while (at < text.length) {

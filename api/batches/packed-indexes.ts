@@ -10,7 +10,8 @@ const maxInflatedBytes = 16 * 1024 * 1024;
 export function packIndexes(set: IndexSet): string {
   if (set.length <= 2 * maxReadableRanges) return formatIndexes(set);
   const bytes = Buffer.allocUnsafe(5 * set.length);
-  let [length, previous] = [0, 0];
+  let length = 0;
+  let previous = 0;
   for (const boundary of set) {
     let distance = boundary - previous;
     for (; distance >= 0x80; distance >>>= 7) bytes[length++] = (distance & 0x7f) | 0x80;
@@ -30,7 +31,8 @@ export function unpackIndexes(text = ""): IndexSet {
 
 function inflate(text: string): IndexSet | undefined {
   const set: number[] = [];
-  let [distance, scale] = [0, 1];
+  let distance = 0;
+  let scale = 1;
   for (const byte of inflateRawSync(Buffer.from(text, "base64url"), { maxOutputLength: maxInflatedBytes })) {
     distance += (byte & 0x7f) * scale;
     scale *= 0x80;

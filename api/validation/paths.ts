@@ -107,7 +107,8 @@ function shorten(path: string): string {
 
 /** Whether two relative paths are equal, or one contains the other. */
 export function pathsOverlap(first: string, second: string): boolean {
-  const [a, b] = [withoutDotPrefix(first), withoutDotPrefix(second)];
+  const a = withoutDotPrefix(first);
+  const b = withoutDotPrefix(second);
   return a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
 }
 

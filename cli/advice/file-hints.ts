@@ -58,7 +58,8 @@ export async function missingFlagHint({ command, exitCode, error }: Failure, dep
     const line = file && commandFor(file, deps);
     return line && `To run the file, use \`${line}\`.`;
   }
-  const [flag, { registeredArguments: declared }] = [fileFlag(command), command];
+  const flag = fileFlag(command);
+  const { registeredArguments: declared } = command;
   if (flag === undefined || declared.at(-1)?.variadic !== false) return undefined;
   const file = await firstLocal(command.args.slice(declared.length - 1), deps);
   // A Workflow that was found, and then failed or rejected its inputs, can have the same name as a directory.

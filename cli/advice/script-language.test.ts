@@ -16,7 +16,8 @@ const servers: Record<string, NonNullable<RuntimeSpec["server"]>> = {
 async function warningFor(file: string, script: string, name: string): Promise<string> {
   const { env, err } = fakeEnvironment();
   const { client, close } = validationServer(env.clock, env.random);
-  const [namespace, server] = ["default", servers[name]];
+  const namespace = "default";
+  const server = servers[name];
   const template = { spec: { containers: [{ name: "runtime", image: "debian" }] } };
   if (server) await client.of(runtimes).create({ metadata: { name, namespace }, spec: { server, template } });
   await warnAboutLanguage(file, script, name, { client, namespace, env });

@@ -43,7 +43,9 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
     target = output;
   }
   const failures: ItemResult[] = [];
-  let [isDamaged, files, hasOutput] = [false, 0, false];
+  let isDamaged = false;
+  let files = 0;
+  let hasOutput = false;
   for (const line of page) {
     const result = JSON.parse(line) as ItemResult;
     const { index, stdout = "", stderr = "", value } = result;
@@ -98,7 +100,10 @@ export async function followBatch(
   const leaving = new AbortController();
   const { signal } = leaving;
   const errors = new ErrorGrouper();
-  let [latest, isDamaged, files, hasOutput] = [created, false, 0, false];
+  let latest = created;
+  let isDamaged = false;
+  let files = 0;
+  let hasOutput = false;
   const onChange = (batch: Batch) => {
     latest = batch;
     progress.update(batchInfoOf(batch));

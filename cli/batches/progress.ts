@@ -37,7 +37,8 @@ export class Progress {
 
   update(batch: BatchInfo): void {
     const { err, clock } = this.#env;
-    const [time, finished] = [clock.monotonic(), batch.succeeded + batch.failed];
+    const time = clock.monotonic();
+    const finished = batch.succeeded + batch.failed;
     this.#first ??= { time, finished };
     const rate = (1000 * (finished - this.#first.finished)) / (time - this.#first.time);
     this.#line = progressLine(batch, rate || undefined);

@@ -41,7 +41,8 @@ export function logError(error: unknown, run: string, { namespace }: Pick<Cluste
     new CliError(message, { cause: error, exitCode, advice });
   const { code, message } = error;
   const { details } = error.status;
-  const [pod, why] = [causeIn(details, "PodLogUnreadable"), causeIn(details, "NodeAnswer")];
+  const pod = causeIn(details, "PodLogUnreadable");
+  const why = causeIn(details, "NodeAnswer");
   if (pod !== undefined) {
     return cliError(
       `cannot read the log of Run ${run} from the node of Pod ${pod}: ${why}`,

@@ -31,7 +31,8 @@ export async function neededRuntimes(
 ): Promise<Need[]> {
   const needs: Need[] = [];
   for (const [id, job] of certain(entries(jobs))) {
-    const [runtime, uses] = [writtenRuntime(job), member(job, "uses")];
+    const runtime = writtenRuntime(job);
+    const uses = member(job, "uses");
     const here = [...path, id];
     const isImage = (member(job, "container") ?? member(job, "github", "container")) !== undefined;
     if (runtime !== undefined && !(isImage && member(job, "isolation") === "Pod"))

@@ -202,7 +202,8 @@ class Printer {
   reportDeleted(): void {
     const gone = this.#gone.splice(0);
     if (gone.length === 0) return;
-    const [labels, pods] = [new Set(gone.map(({ label }) => label)), new Set(gone.map(({ pod }) => pod))];
+    const labels = new Set(gone.map(({ label }) => label));
+    const pods = new Set(gone.map(({ pod }) => pod));
     const message = `found no stored log for ${[...labels].join(", ")}, and ${[...pods].join(", ")} ${pods.size === 1 ? "was" : "were"} deleted`;
     printError(this.#cluster.env, new CliError(message, { advice: storedLogAdvice }));
   }

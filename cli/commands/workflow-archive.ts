@@ -69,7 +69,8 @@ async function showArchived(
 ): Promise<ExitCode> {
   const { name, workflow, input: inputs, limit, selector: labelSelector, allNamespaces = false } = flags;
   const format = parseFormat(flags.output);
-  const [since, until] = [timeOf("--since", flags.since, clock.now()), timeOf("--until", flags.until, clock.now())];
+  const since = timeOf("--since", flags.since, clock.now());
+  const until = timeOf("--until", flags.until, clock.now());
   const [phase, other] = new Set(
     flags.phase === undefined ? [] : parsePhases(flags.phase, ["Succeeded", "Failed"] as const),
   );

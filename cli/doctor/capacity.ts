@@ -45,7 +45,8 @@ function usageFinding(store: string, log: string): Finding {
   const line = [...log.matchAll(/^volume: (\d+) of (\d+) blocks and (\d+) of (\d+) inodes are free$/gm)].at(-1);
   if (line === undefined) return { level: "unknown", text: `${store} has not logged the usage of its volume` };
   const [, freeBlocks = 0, blocks = 0, freeInodes = 0, inodes = 0] = line.map(Number);
-  const [space, files] = [usedPercent(freeBlocks, blocks), usedPercent(freeInodes, inodes)];
+  const space = usedPercent(freeBlocks, blocks);
+  const files = usedPercent(freeInodes, inodes);
   const text = `${store} uses ${space}% of its volume's space and ${files}% of its inodes`;
   const advice =
     "Expand the volume, or delete old runs from the cluster and the archive. The next sweep frees their space.";

@@ -48,7 +48,8 @@ function timeOf({ time }: TimelineEntry): string {
 }
 
 function durationOf(entry: TimelineEntry, next: TimelineEntry): string {
-  const [start, end] = [parseTime(entry.time), parseTime(next.time)];
+  const start = parseTime(entry.time);
+  const end = parseTime(next.time);
   if (start === undefined || end === undefined || next.from !== entry.to) return unknown;
   const ms = end - start;
   if (entry.time?.includes(".")) return formatDuration(Math.round(ms));

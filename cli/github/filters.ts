@@ -11,10 +11,12 @@ import { member } from "../manifests/members.ts";
 export function whyFiltered(trigger: unknown, github: Map_, changed: readonly string[]): string | undefined {
   const has = (filter: string) => [filter, `${filter}-ignore`].some((key) => member(trigger, key) !== undefined);
   const passes = (filter: string, name: string) => {
-    const [wanted, ignored] = [member(trigger, filter), member(trigger, `${filter}-ignore`)];
+    const wanted = member(trigger, filter);
+    const ignored = member(trigger, `${filter}-ignore`);
     return (wanted === undefined || matchesList(listed(wanted), name)) && !matchesList(listed(ignored), name);
   };
-  const [types, action] = [listed(member(trigger, "types")), member(github, "event", "action")];
+  const types = listed(member(trigger, "types"));
+  const action = member(github, "event", "action");
   if (types.length > 0 && typeof action === "string" && !types.includes(action))
     return `its filters exclude the activity type ${action}`;
   const isTag = github.ref_type === "tag";
@@ -41,7 +43,8 @@ export function matchesFilter(pattern: string, name: string): boolean {
   let reached = Array.from({ length: name.length + 1 }, (_, index) => index === 0);
   for (const [, atom = "", repeat] of pattern.matchAll(/(\*\*\/?|\*|\\.|\[[^\]]+\]|.)([?+]?)/gs)) {
     const isWildcard = atom.startsWith("*");
-    const [isOptional, repeats] = [isWildcard || repeat === "?", isWildcard || repeat === "+"];
+    const isOptional = isWildcard || repeat === "?";
+    const repeats = isWildcard || repeat === "+";
     const consumed = [false];
     for (let index = 0; index < name.length; index++) {
       const canContinue = reached[index] === true || (repeats && consumed[index] === true);

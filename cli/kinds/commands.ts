@@ -192,7 +192,8 @@ export function addVerbs(kind: CliKind, ...context: Parameters<AddCommand>): Rec
   // `krt run` is a separate command.
   const taken = ["run", group.name(), ...group.aliases()];
   if (group.name() === kind.command) group.aliases(kind.spellings.filter((word) => !taken.includes(word)));
-  const [list, get] = [declareVerb("list", kind, ...context), declareVerb("get", kind, ...context)];
+  const list = declareVerb("list", kind, ...context);
+  const get = declareVerb("get", kind, ...context);
   for (const name of ["describe", "logs", "wait", "delete", "explain"] as const) declareVerb(name, kind, ...context);
   return { list, get };
 }

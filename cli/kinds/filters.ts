@@ -40,14 +40,16 @@ async function selectionOf(kind: CliKind, flags: FilterFlags): Promise<Selection
   const terms: string[] = [];
   const tests = kind.includes ? [kind.includes] : [];
   for (const flag of fieldFlags) {
-    const [text, path] = [flags[flag], filterPath(kind, flag)];
+    const text = flags[flag];
+    const path = filterPath(kind, flag);
     if (text === undefined) continue;
     if (path === undefined) {
       throw new CliError(`--${flag} does not apply to ${kind.titles}`, { advice: "Select them with --selector." });
     }
     const all = flag === "phase" ? await phasesOf(kind) : [];
     const wanted = flag === "phase" ? parsePhases(text, all) : [text];
-    const [field, read] = [path.slice(1), compilePath(path)];
+    const field = path.slice(1);
+    const read = compilePath(path);
     const missing = flag === "phase" ? "Pending" : undefined;
     if (!kind.record.selectable.includes(path)) {
       tests.push((object) => wanted.some((value) => value === (read(object)[0] ?? missing)));

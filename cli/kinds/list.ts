@@ -23,7 +23,8 @@ export interface Found {
 
 export const list: RunVerb = async ({ words: [word], flags, parent }, env) => {
   const kind = parent ?? (word === undefined ? kinds.runs : requireKind(word));
-  const [format, selections] = [parseFormat(flags.output), await selectionsOf(kind, flags)];
+  const format = parseFormat(flags.output);
+  const selections = await selectionsOf(kind, flags);
   return inCluster(flags, env, (cluster) => showList(kind, selections, format, flags, cluster));
 };
 

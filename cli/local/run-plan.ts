@@ -132,7 +132,8 @@ async function itemErrorLines(
 ) {
   const reading = workflowRuns.flatMap((run) =>
     failuresOf(run, used).map(async (failure) => {
-      const [batch, { namespace = "default" }] = [batchOfFailure({ run, used }, failure), run.metadata];
+      const batch = batchOfFailure({ run, used }, failure);
+      const { namespace = "default" } = run.metadata;
       const lines = batch === undefined ? [] : await readErrorLines(batch, { client, namespace, clock, random });
       return lines.length === 0 ? [] : ["", `Failed items of job ${failure.jobs.join("/")}:`, ...lines];
     }),

@@ -229,7 +229,8 @@ class Reader {
   async #readCalled(uses: string, tree: CallTree): Promise<ConvertedWorkflow | string> {
     const source = await tree.sources.read(uses);
     if ("error" in source) return source.error;
-    const [reference, origin] = [parseReference(uses), originOf(uses)];
+    const reference = parseReference(uses);
+    const origin = originOf(uses);
     const path = reference !== undefined && "path" in reference ? reference.path : uses;
     const parsed = this.parse(origin === undefined ? tree.fileName(path) : uses, source.text);
     if (parsed === undefined) return "the called workflow has errors";

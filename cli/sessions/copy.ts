@@ -25,7 +25,8 @@ export function parseEnd(text: string, platform = process.platform): CopyEnd {
 
 /** @throws CliError unless exactly one side is a session */
 export function parseCopy(from: string, to: string) {
-  const [source, target] = [parseEnd(from), parseEnd(to)];
+  const source = parseEnd(from);
+  const target = parseEnd(to);
   const name = source.session ?? target.session;
   if (name === undefined || (source.session !== undefined && target.session !== undefined)) {
     throw new CliError("either the source or the destination must be a path in a session, but not both", {

@@ -34,7 +34,8 @@ export async function repositoryOf(path: string): Promise<Repository> {
   // An alias such as gh:owner/name has a meaning only after Git has rewritten it.
   const address = /^(https?:|ssh:|git@)/i.test(url ?? "") ? url : await git(start, "remote", "get-url", "origin");
   const origin = address?.replace(/^(https?:\/\/)[^/]*@/i, "$1");
-  const [branch, tag] = [head?.replace(/^refs\/heads\//, ""), tags?.split("\n")[0]];
+  const branch = head?.replace(/^refs\/heads\//, "");
+  const tag = tags?.split("\n")[0];
   return {
     directory: root ?? start.replace(/[\\/]\.github[\\/]workflows$/, ""),
     ...(sha && { sha }),

@@ -75,7 +75,9 @@ const create = (name: string) =>
 
 test("authorized viewers of a selection share one watch, and others receive nothing", async () => {
   await create("before");
-  const [ann, bob, eve] = [new Viewer(), new Viewer(), new Viewer()];
+  const ann = new Viewer();
+  const bob = new Viewer();
+  const eve = new Viewer();
   eve.allowed = false;
   await ann.join();
   await bob.join();
@@ -99,7 +101,8 @@ test("the first list succeeds without a retry", async () => {
 });
 
 test("the watch switches to another viewer's permissions when the viewer who opened it leaves", async () => {
-  const [ann, bob] = [new Viewer(), new Viewer()];
+  const ann = new Viewer();
+  const bob = new Viewer();
   const leave = await ann.join();
   await bob.join();
   await opened();
@@ -111,7 +114,8 @@ test("the watch switches to another viewer's permissions when the viewer who ope
 });
 
 test("a viewer who loses permission receives only an error, and other viewers are unaffected", async () => {
-  const [ann, bob] = [new Viewer(), new Viewer()];
+  const ann = new Viewer();
+  const bob = new Viewer();
   await ann.join();
   await bob.join();
   await opened();
@@ -126,7 +130,8 @@ test("a viewer who loses permission receives only an error, and other viewers ar
 });
 
 test("a viewer whose permissions cannot be checked is removed from the watch", async () => {
-  const [ann, bob] = [new Viewer(), new Viewer()];
+  const ann = new Viewer();
+  const bob = new Viewer();
   await ann.join();
   await bob.join();
   await opened();
@@ -143,8 +148,10 @@ test("a viewer whose permissions cannot be checked is removed from the watch", a
 });
 
 test("a watch without viewers ends as soon as the cluster rejects the last viewer's token", async () => {
-  const [ann, bob] = [new Viewer(), new Viewer()];
-  const [annLeaves, bobLeaves] = [await ann.join(), await bob.join()];
+  const ann = new Viewer();
+  const bob = new Viewer();
+  const annLeaves = await ann.join();
+  const bobLeaves = await bob.join();
   await opened();
   annLeaves();
   bobLeaves();

@@ -81,7 +81,8 @@ test.each([
   ["200 LDAP names", uuidGroups(200).map((id) => `CN=équipe-${id.slice(0, 18)},OU=Groups,DC=corp,DC=example,DC=com`)],
 ])("a login with %s works on every replica, also after a refresh", async (_what, groups) => {
   issuer.groups = groups;
-  const [one, other] = [await replica(), await replica()];
+  const one = await replica();
+  const other = await replica();
   const to = `/${"a".repeat(499)}`;
   expect(await logIn(one, to)).toBe(to);
   expect(await session(other)).toMatchObject({ own: false });
@@ -102,7 +103,8 @@ test("a login survives refreshes that change the number of groups", async () => 
   }
 });
 
-const [basic, post] = ["client_secret_basic", "client_secret_post"];
+const basic = "client_secret_basic";
+const post = "client_secret_post";
 
 test.each([
   { advertised: [basic], accepted: basic, used: [basic, basic] },

@@ -155,7 +155,8 @@ export class SingleSignOn {
 
 function clientAuthMethods(server: ServerMetadata, secret: string | undefined): ClientAuth[] {
   if (secret === undefined) return [None()];
-  const [basic, post] = [ClientSecretBasic(secret), ClientSecretPost(secret)];
+  const basic = ClientSecretBasic(secret);
+  const post = ClientSecretPost(secret);
   const supported = server.token_endpoint_auth_methods_supported;
   // OpenID Connect Discovery makes client_secret_basic the default.
   if (supported === undefined) return [basic, post];

@@ -60,7 +60,8 @@ function record(ledger: Ledger, chunk: Chunk, report: ChunkReport): [Ledger, Chu
   const { listed, artifacts } = report;
   if (artifacts !== undefined) return [{ ...recovered(ledger), artifacts }, chunk];
   if (listed !== undefined) return [{ ...recovered(ledger), listed, pending: span(0, listed.completions) }, chunk];
-  const [succeeded, failed] = [unpackIndexes(report.succeeded), unpackIndexes(report.failed)];
+  const succeeded = unpackIndexes(report.succeeded);
+  const failed = unpackIndexes(report.failed);
   const reported = unite(succeeded, failed);
   const unfinished = subtract(chunk.indexes, reported);
   const indexes = intersect(unfinished, unpackIndexes(report.held));

@@ -14,13 +14,15 @@ import { lowest, sizeOf, subtract } from "#util/index-set.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 
 /** Slices start short, so that the first results arrive early. The longest slice is how long another user can wait for a slot. */
-const [minSliceMs, maxSliceMs] = [500, 8000];
+const minSliceMs = 500;
+const maxSliceMs = 8000;
 /** A program that loads slowly gets longer slices, up to this limit, so that it spends a tenth of its time loading. */
 const maxLoadingSliceMs = 300_000;
 /** A slice is this many times as long as the Batch has run so far. */
 const sliceGrowth = 4;
 /** Less work than a tenth of the Batch's time so far, within these limits, is not worth dividing further. */
-const [minTailMs, maxTailMs] = [250, 1000];
+const minTailMs = 250;
+const maxTailMs = 1000;
 /** The size of a chunk before any item has been measured. */
 const firstChunkItems = 256;
 /**

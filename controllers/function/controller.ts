@@ -83,7 +83,8 @@ export function createFunctionController(
     for (const owner of informers.functions.byIndex("runtime", runtime)) controller.enqueue(keyOf(owner));
   });
   demand.onChange((old, next) => {
-    const [before, current] = [callsInFlight(old?.data, clock.now()), callsInFlight(next?.data, clock.now())];
+    const before = callsInFlight(old?.data, clock.now());
+    const current = callsInFlight(next?.data, clock.now());
     for (const uid of new Set([...before.keys(), ...current.keys()])) {
       if (before.get(uid) === current.get(uid)) continue;
       for (const owner of informers.functions.byIndex("uid", uid)) controller.enqueue(keyOf(owner));

@@ -36,7 +36,8 @@ const keptFailedMs = 30_000;
  * - P6: If replicas share a Pod and another Pod has become ready since, move one of them.
  */
 export function plan(seen: Seen, status: FunctionStatus, { now, hasPassed, wakeAt }: ReconcileTimer): ReplicaChange[] {
-  const [latest, deployed] = [latestRevision(status), deployedRevision(status)];
+  const latest = latestRevision(status);
+  const deployed = deployedRevision(status);
   const wanted = wantedReplicas(seen, status);
   const desired = Math.min(seen.desired, wanted);
   const crowded = status.phase === "Deployed" ? crowdedReplica(seen) : undefined;

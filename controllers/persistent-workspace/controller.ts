@@ -247,7 +247,8 @@ export function createPersistentWorkspace(
 
   /** Reads the ReplicaSet's template, because the cached Pods have no agent container or volumes. */
   function isPodUpToDate(pod: Pod): boolean {
-    const [set, runtime] = [setOf(pod), informers.runtimes.get(runtimeOf(pod) ?? "")];
+    const set = setOf(pod);
+    const runtime = informers.runtimes.get(runtimeOf(pod) ?? "");
     return (
       set !== undefined &&
       runtime !== undefined &&

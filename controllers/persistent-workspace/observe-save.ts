@@ -49,7 +49,8 @@ export function saveSupportOf(
 
 type Context = SaveState & ReconcileTime;
 
-const [firstBackoffMs, maxBackoffMs] = [15_000, 600_000];
+const firstBackoffMs = 15_000;
+const maxBackoffMs = 600_000;
 
 export const saveObservers: Observers<typeof persistentWorkspaceMachine, Context> = {
   RESTORE_NEEDED: ({ workspace, now }, { restoreTime }) =>

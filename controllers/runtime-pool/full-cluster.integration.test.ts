@@ -148,7 +148,8 @@ test.each([
 
 test("Pods with a Run or a workspace are named and kept, even if the workspace arrives after the Pod was marked", async () => {
   const advance = await fullPool(2);
-  const [busy, idle] = [placed((await allPods())[0]), placed((await allPods())[1])];
+  const busy = placed((await allPods())[0]);
+  const idle = placed((await allPods())[1]);
   await plane.create(
     runs,
     { metadata: { name: "long", namespace }, spec: { runtime: "bash", source: { inline: "true" } } },

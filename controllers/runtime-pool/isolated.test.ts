@@ -53,7 +53,8 @@ const claim = (uid: string, more: Partial<Claim> = {}): Claim => ({
   runsAhead: 0,
   ...more,
 });
-const [bound, withContainers] = [claim("w", { isBound: true }), claim("w", { hasContainers: true })];
+const bound = claim("w", { isBound: true });
+const withContainers = claim("w", { hasContainers: true });
 
 test.each<[string, string[], Claim[], number, string[], number?]>([
   [

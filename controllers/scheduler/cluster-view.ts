@@ -73,7 +73,8 @@ export class ClusterView implements World {
   replicaSetChanged(old: ReplicaSet | undefined, next: ReplicaSet | undefined): void {
     const owner = (set: ReplicaSet | undefined) =>
       set?.metadata.ownerReferences?.find((one) => one.kind === "Runtime" && one.apiVersion.startsWith(`${group}/`));
-    const [before, now] = [owner(old), owner(next)];
+    const before = owner(old);
+    const now = owner(next);
     const isSame = old?.metadata.uid === next?.metadata.uid && before?.uid === now?.uid;
     if (isSame && reservationOf(old) === reservationOf(next)) return; // only its counts changed
     const namespace = (next ?? old)?.metadata.namespace;

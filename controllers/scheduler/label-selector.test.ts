@@ -63,7 +63,8 @@ test.each(Object.entries(cases))("%s", (_, { selector, yes, no }) => {
 });
 
 test("equal selectors have equal keys whatever the order of their labels", () => {
-  const [a, b] = [{ matchLabels: { x: "1", y: "2" } }, { matchLabels: { y: "2", x: "1" } }];
+  const a = { matchLabels: { x: "1", y: "2" } };
+  const b = { matchLabels: { y: "2", x: "1" } };
   expect(compileSelector(a).key).toBe(compileSelector(b).key);
   expect(compileSelector(a).key).not.toBe(compileSelector({ matchLabels: { x: "1" } }).key);
 });

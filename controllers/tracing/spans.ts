@@ -23,7 +23,8 @@ type Part = Pick<JobStatus, "startTime" | "completionTime" | "reason" | "attempt
 
 /** Builds a span, unless the part never started. */
 function span(name: string, part: Part, attributes: SpanTree["attributes"], children: SpanTree[]): SpanTree[] {
-  const [start, end] = [parseTime(part.startTime), parseTime(part.completionTime)];
+  const start = parseTime(part.startTime);
+  const end = parseTime(part.completionTime);
   if (start === undefined || end === undefined) return [];
   const error = part.phase === "Succeeded" ? undefined : (part.reason ?? part.phase);
   return [

@@ -5,7 +5,8 @@ import { createThrottle, expectingMs, maxPauseMs, maxThrottledMs, quietMs, type 
 
 /** Returns a wide run whose first request took 10 ms, and whose later requests each took `requestMs`. */
 async function wideRun(requestMs: number) {
-  const [clock, stop] = [new VirtualClock(), new AbortController()];
+  const clock = new VirtualClock();
+  const stop = new AbortController();
   const throttle = createThrottle(clock);
   const pass = (change?: Partial<WideRun>) =>
     throttle.limiter({ wideSince: 0, signal: stop.signal, isAwaited: () => false, ...change });
@@ -16,7 +17,8 @@ async function wideRun(requestMs: number) {
   await measure(requestMs, 50);
   /** Starts a pass with three requests. Returns the requests that have been sent, which the test completes. */
   function start(change?: Partial<WideRun>): PromiseWithResolvers<void>[] {
-    const [limiter, sent] = [pass(change), [] as PromiseWithResolvers<void>[]];
+    const limiter = pass(change);
+    const sent = [] as PromiseWithResolvers<void>[];
     for (let n = 0; n < 3; n++) {
       const request = Promise.withResolvers<void>();
       limiter(() => {

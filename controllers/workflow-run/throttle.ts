@@ -26,9 +26,11 @@ export const maxThrottledMs = 5000;
 /** A request has queued if it took this many times the base latency. */
 const congestedLatency = 2;
 /** Ten fast requests raise the limit by one, and seven slow requests halve it. */
-const [limitIncrease, limitDecrease] = [0.1, 0.9];
+const limitIncrease = 0.1;
+const limitDecrease = 0.9;
 /** The estimate falls about 100 times as fast as it rises, so it settles at the first percentile and ignores single outliers. */
-const [baseLatencyFall, baseLatencyRise] = [0.8, 1.002];
+const baseLatencyFall = 0.8;
+const baseLatencyRise = 1.002;
 
 export interface WideRun {
   /** When the run became wide, by the monotonic clock. */

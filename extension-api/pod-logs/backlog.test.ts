@@ -19,7 +19,8 @@ test("a reader has more until it has taken everything, even after older chunks a
 
 test("a reader that lags too far loses its position, and the newest chunk is always kept", () => {
   const backlog = new Backlog(undefined);
-  const [slow, quick] = [backlog.join(), backlog.join()];
+  const slow = backlog.join();
+  const quick = backlog.join();
   backlog.push([], 60, 100);
   backlog.take(quick);
   backlog.push([], 60, 100);
@@ -31,7 +32,8 @@ test("a reader that lags too far loses its position, and the newest chunk is alw
 
 test("nothing is kept for a reader that has left", () => {
   const backlog = new Backlog(undefined);
-  const [slow, quick] = [backlog.join(), backlog.join()];
+  const slow = backlog.join();
+  const quick = backlog.join();
   backlog.push([], 10, 100);
   backlog.take(quick);
   expect(backlog.bytes).toBe(10);

@@ -17,7 +17,8 @@ const awaitsResults = (batch: Batch): boolean => !batch.status?.ledger?.segments
 
 /** Earlier releases did not record the store, but finished items without a segment also prove that results were discarded. */
 function discardsResults(batch: Batch): boolean {
-  const [ledger, completions] = [batch.status?.ledger, completionsOf(listedSpec(batch))];
+  const ledger = batch.status?.ledger;
+  const completions = completionsOf(listedSpec(batch));
   return (
     ledger?.store === noStore || (!ledger?.segments && hasFinishedItems(readLedger(ledger, completions), completions))
   );

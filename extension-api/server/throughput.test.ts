@@ -109,7 +109,8 @@ test("records of other Runs are skipped by their first bytes, and only their tim
   for (let at = 0; at < foreign.length; at += 65_536) {
     for (const { run } of found.push(foreign.subarray(at, at + 65_536))) if (run !== "run-a") count++;
   }
-  const [parsed, decoded] = [parse.mock.calls.length, decode.mock.calls.length];
+  const parsed = parse.mock.calls.length;
+  const decoded = decode.mock.calls.length;
   vi.restoreAllMocks();
   expect(count).toBe(lines);
   expect(parsed).toBe(0);

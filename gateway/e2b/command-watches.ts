@@ -49,7 +49,9 @@ export async function* commandWatch(
 ): AsyncGenerator<FileEvent[]> {
   let pending = "";
   let records: string[] = [];
-  let [size, reserved, reports] = [0, 0, 0];
+  let size = 0;
+  let reserved = 0;
+  let reports = 0;
   const decoder = new TextDecoder();
   for await (const data of helperOutput(session, prelude + scripts[action], [path, id, recursive ? "4096" : "1"])) {
     size += data.byteLength;

@@ -55,7 +55,8 @@ export async function isSessionPath(session: SandboxSession, path: string): Prom
 }
 
 export function sandboxFiles(session: SandboxSession): SandboxFiles {
-  const [direct, commands] = [sessionFiles(session), commandFiles(session)];
+  const direct = sessionFiles(session);
+  const commands = commandFiles(session);
   /** The session also rejects a path in the home directory if a link leads out of it. */
   const either = <T>(paths: readonly string[], use: (files: SandboxFiles) => Promise<T>): Promise<T> =>
     paths.every(isInHome)

@@ -19,12 +19,14 @@ export const filesystemRoutes: SandboxRoutes = {
   },
   async "POST /filesystem.Filesystem/ListDir"({ exchange, session }) {
     const request = await exchange.readJson(ListRequest);
-    const [files, path] = [sandboxFiles(session), absolutePath(request.path)];
+    const files = sandboxFiles(session);
+    const path = absolutePath(request.path);
     if ((await files.stat(path, true)).kind !== "Directory") throw httpError(400, `${path} is not a directory`);
     exchange.send(200, { entries: await new Entries(files).below(path, request.depth ?? 1) });
   },
   async "POST /filesystem.Filesystem/MakeDir"({ exchange, session }) {
-    const [files, path] = [sandboxFiles(session), absolutePath((await exchange.readJson(PathRequest)).path)];
+    const files = sandboxFiles(session);
+    const path = absolutePath((await exchange.readJson(PathRequest)).path);
     const existing = await unlessMissing(files.stat(path, true));
     if (existing?.kind === "Directory") throw httpError(409, `directory ${path} already exists`);
     if (existing !== undefined) throw httpError(400, `${path} already exists, and is not a directory`);
@@ -33,7 +35,8 @@ export const filesystemRoutes: SandboxRoutes = {
   },
   async "POST /filesystem.Filesystem/Move"({ exchange, session }) {
     const { source, destination } = await exchange.readJson(MoveRequest);
-    const [files, path] = [sandboxFiles(session), absolutePath(destination)];
+    const files = sandboxFiles(session);
+    const path = absolutePath(destination);
     await files.stat(absolutePath(source));
     await files.makeDirectory(absolutePath(`${path}/..`));
     await files.rename(absolutePath(source), path);

@@ -24,7 +24,8 @@ async function start(respond: (response: ServerResponse) => void = (response) =>
     respond(response);
   }).listen(0, "127.0.0.1");
   await once(apiServer, "listening");
-  const [clock, ending] = [new VirtualClock(), new AbortController()];
+  const clock = new VirtualClock();
+  const ending = new AbortController();
   const server = `http://127.0.0.1:${(apiServer.address() as AddressInfo).port}`;
   const connectAs = (token: string) =>
     httpTransport({

@@ -25,7 +25,9 @@ const headers = {
 
 /** Connects to a session that is still Running, on a Pod that the relay has used before. */
 async function connectWhileOpening() {
-  const [plane, clock, opened] = [new ControlPlane(), new VirtualClock(), Promise.withResolvers<void>()];
+  const plane = new ControlPlane();
+  const clock = new VirtualClock();
+  const opened = Promise.withResolvers<void>();
   const session = await new SessionStage().open();
   const directory = await mkdtempDisposable(`${tmpdir()}/relay-`);
   const socket = `${directory.path}/s`;

@@ -19,7 +19,8 @@ const findAny = (terms: readonly Buffer[]) =>
 export async function listRuns(db: Kysely<Tables>, query: ArchiveQuery): Promise<ArchivePage> {
   const { limit, nameContains } = query;
   // A timestamp can have microseconds, and PostgreSQL rejects a fraction as a value for an integer column.
-  const [since, until] = [Math.ceil(query.since ?? 0), Math.ceil(query.until ?? Number.MAX_SAFE_INTEGER)];
+  const since = Math.ceil(query.since ?? 0);
+  const until = Math.ceil(query.until ?? Number.MAX_SAFE_INTEGER);
   const { required, excluded } = filterOf(query);
   const [created, id] = query.continue ? parseToken(query.continue) : [until, 0];
   const scan = (term: Buffer) =>

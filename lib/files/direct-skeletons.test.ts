@@ -68,7 +68,8 @@ test.each(places)("removes the data that a program wrote to its %s", async (plac
 });
 
 test.each(places)("does not follow a link that replaces %s, even if its target looks the same", async (place) => {
-  const [{ files, layout }, other] = [await prepared("quick"), await prepared("other")];
+  const { files, layout } = await prepared("quick");
+  const other = await prepared("other");
   const before = treeOf(other.root);
   fs.rmSync(layout[place], { recursive: true });
   fs.symlinkSync(other.layout[place], layout[place]);
@@ -81,7 +82,8 @@ test.each(places)("does not follow a link that replaces %s, even if its target l
 test.each(["runs", ".kruntimes/runs", ".kruntimes"])(
   "nothing is created or removed through a link at %s",
   async (path) => {
-    const [{ files, layout, root }, other] = [await prepared("quick"), await prepared("other")];
+    const { files, layout, root } = await prepared("quick");
+    const other = await prepared("other");
     const before = treeOf(other.root);
     fs.rmSync(join(root, path), { recursive: true });
     fs.symlinkSync(join(other.root, path), join(root, path));

@@ -143,9 +143,11 @@ function answerTo(port: number, authority: Certificate, own?: Certificate): Prom
 
 test("with a client CA, only serves clients that it signed, and the CA can be replaced", async () => {
   const authority = makeCertificate("authority");
-  const [callers, others] = [makeCertificate("callers"), makeCertificate("others")];
+  const callers = makeCertificate("callers");
+  const others = makeCertificate("others");
   const own = makeCertificate("server", authority);
-  const [caller, other] = [makeCertificate("api-server", callers), makeCertificate("api-server", others)];
+  const caller = makeCertificate("api-server", callers);
+  const other = makeCertificate("api-server", others);
   let answered = 0;
   const reported: unknown[] = [];
   const server = await serve({

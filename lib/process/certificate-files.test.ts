@@ -74,7 +74,8 @@ test("reads the client CA with the pair, and reloads it when it changes", async 
   await expect(readKeyPair({ ...files, clientCa })).rejects.toThrow("ENOENT");
   await writeFile(clientCa, "nothing");
   await expect(readKeyPair({ ...files, clientCa })).rejects.toThrow();
-  const [first, second] = [makeCertificate("first"), makeCertificate("second")];
+  const first = makeCertificate("first");
+  const second = makeCertificate("second");
   await writeFile(clientCa, first.cert);
   const used: (string | undefined)[] = [];
   const pair = await readKeyPair({ ...files, clientCa });

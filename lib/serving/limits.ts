@@ -50,7 +50,8 @@ export class RequestLimiter {
     if (bytes === 0) return releaseSlot;
     const budget = this.#bodiesByUser.get(user) ?? new ByteBudget(this.#limits.allBodiesBytes / 2);
     this.#bodiesByUser.set(user, budget);
-    const [ofUser, ofAll] = [budget.open(), this.#bodies.open()];
+    const ofUser = budget.open();
+    const ofAll = this.#bodies.open();
     const release = () => {
       releaseSlot();
       ofUser.free();

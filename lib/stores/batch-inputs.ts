@@ -98,7 +98,8 @@ export async function* readInputs(
 ): AsyncGenerator<Uint8Array> {
   let position = 0;
   for (const { digest, sizeBytes } of contents) {
-    const [from, to] = [Math.max(0, start - position), Math.min(sizeBytes, end - position)];
+    const from = Math.max(0, start - position);
+    const to = Math.min(sizeBytes, end - position);
     position += sizeBytes;
     if (from >= to) continue;
     const opened = await store.open(await locateUpload(store, digest));

@@ -83,7 +83,8 @@ export interface ResultRange {
 export function* resultRanges({ succeeded, failed, lines }: Segment, wanted: IndexSet): Generator<ResultRange> {
   const all = unite(succeeded, failed);
   const indexes = indexesOf(all);
-  let [next, offset] = [indexes.next().value, 0];
+  let next = indexes.next().value;
+  let offset = 0;
   const skipTo = (index: number) => {
     for (; next !== undefined && next < index; next = indexes.next().value) {
       offset = lines.indexOf(0x0a, offset) + 1;

@@ -65,7 +65,8 @@ test("content that was damaged in the store is uploaded again", async () => {
 
 test("another namespace on the same volume cannot detect or read an upload, and can upload the same content", async () => {
   const volume = memoryVolume({ now });
-  const [mine, theirs] = [storeOf("a", volume), storeOf("b", volume)];
+  const mine = storeOf("a", volume);
+  const theirs = storeOf("b", volume);
   await sendAll(mine);
   expect(await isStored(theirs)).toBe(false);
   await expect(theirs.open(mine.locate(uploadTarget(mine, ref.digest)))).rejects.toThrow(

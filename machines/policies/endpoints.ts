@@ -63,7 +63,8 @@ function agentEndpointPolicy(): AdmissionPolicy {
 
 /** Covers the gateway's ConfigMap even if the gateway is disabled, because agents always look for it. */
 function callerKeysPolicy({ namespace, name }: Release): AdmissionPolicy {
-  const [data, oldData] = [orEmpty("object.data", "{}"), orEmpty("oldObject.data", "{}")];
+  const data = orEmpty("object.data", "{}");
+  const oldData = orEmpty("oldObject.data", "{}");
   const isOwner = `request.userInfo.username + '-keys' == 'system:serviceaccount:' + request.namespace + ':' + object.metadata.name`;
   return {
     name: "caller-keys",

@@ -90,7 +90,8 @@ test("a step reports why its Run is waiting until the Run starts", () => {
 });
 
 test("a step takes its times from its Run", () => {
-  const [startTime, completionTime] = ["2026-07-06T12:00:01.000000Z", "2026-07-06T12:00:02.000000Z"];
+  const startTime = "2026-07-06T12:00:01.000000Z";
+  const completionTime = "2026-07-06T12:00:02.000000Z";
   const { status } = moveStep(seen, { type: "CHILD_SUCCEEDED", exitCode: 0, startTime, completionTime, now });
   expect(status).toMatchObject({ phase: "Succeeded", exitCode: 0, startTime, completionTime });
 });

@@ -28,7 +28,8 @@ export function endsCleanup(fields: WorkflowRunFields, event: ParentEnding): boo
 }
 
 export function stopWithParent(fields: WorkflowRunFields, event: ParentEnding): WorkflowRunFields {
-  const [reason, { message }] = [inheritedReason(event), event];
+  const reason = inheritedReason(event);
+  const { message } = event;
   if (reason === "TimedOut") return timeOut(fields, event);
   return shutDown(fields, { shutdown: reason === "Stopped" ? "Stop" : "Terminate", message });
 }

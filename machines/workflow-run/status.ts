@@ -107,7 +107,8 @@ export function setJobs(
 
 /** Updates the fields that summarize the jobs and the conditions for lists. */
 function summarized({ jobResults: _results, waiting: _waiting, ...fields }: WorkflowRunFields): WorkflowRunFields {
-  const [jobResults, wait] = [jobResultsOf(fields.jobs ?? {}), waitOf(fields)];
+  const jobResults = jobResultsOf(fields.jobs ?? {});
+  const wait = waitOf(fields);
   return {
     ...fields,
     ...(jobResults && { jobResults }),

@@ -360,7 +360,8 @@ test("packing and unpacking restores the same tree", async () => {
 const changed = new Date("2021-03-04T05:06:07Z");
 
 test("the same tree gives the same bytes, regardless of its location and owner", async () => {
-  const [one, two] = [await temporary(), new MemoryFiles({ root: "/m", now: () => changed.getTime() })];
+  const one = await temporary();
+  const two = new MemoryFiles({ root: "/m", now: () => changed.getTime() });
   const source = await sample(one);
   for (const { path, type } of await treeOf(one, source, limits))
     if (type === "File") utimesSync(`${source}/${path}`, changed, changed);

@@ -94,7 +94,8 @@ export function readProcess(pid: number): ProcessEntry | undefined {
   const key = `${pid}/${fields[startTimeField]}`;
   if (unrelated.has(key)) return entry;
   const environ = readProcFile(pid, "environ");
-  const [marks, tag] = [environ && marksIn(environ), readTag(pid)];
+  const marks = environ && marksIn(environ);
+  const tag = readTag(pid);
   ownStartTime ??= Number(statFields(process.pid)?.[startTimeField]);
   const isOlder = Number(fields[startTimeField]) < ownStartTime;
   // The environment is briefly empty during an exec.

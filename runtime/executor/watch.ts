@@ -45,7 +45,8 @@ export async function deliver(
   try {
     let seq = Math.max(fromSeq, log.firstSeq);
     let lastSent = Number.NEGATIVE_INFINITY;
-    let [inputs, messagesSinceInput] = [0, responseMessages];
+    let inputs = 0;
+    let messagesSinceInput = responseMessages;
     while (!reader.gone.aborted && known()) {
       if (seq < log.firstSeq) return "overtaken";
       if (seq > log.lastSeq) {

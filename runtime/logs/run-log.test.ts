@@ -136,7 +136,8 @@ test("batched lines produce the same records as single lines, with masks and und
   await fc.assert(
     fc.asyncProperty(chunks, cap, cap, async (chunks, bytesPerSecond, burstBytes) => {
       const options = { secrets: ["hunter2"], limits: { burstBytes, bytesPerSecond } };
-      const [together, apart] = [setup(options), setup(options)];
+      const together = setup(options);
+      const apart = setup(options);
       const bytesOf = (lines: readonly string[]) => Buffer.from(lines.map((text) => `${text}\n`).join(""), "latin1");
       await together.log.write("stdout", chunks.map(bytesOf));
       for (const text of chunks.flat()) await apart.log.write("stdout", bytesOf([text]));

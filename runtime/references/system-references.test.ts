@@ -37,7 +37,8 @@ test("reads the current values", async () => {
 });
 
 test("a caching reader sees a late Secret and a rotation at once, and reads each version only once", async () => {
-  const [reader, directory] = [cachingReader(), join(root, "secrets", "store")];
+  const reader = cachingReader();
+  const directory = join(root, "secrets", "store");
   await mkdir(directory, { recursive: true });
   expect((await reader(directory)).size).toBe(0);
   for (const version of ["1", "2"]) {

@@ -26,7 +26,8 @@ function parseOrigin(origin: string): string[] {
 
 /** Returns undefined if the session has the paths of its origin. @throws ArtifactInvalidError, also from the result */
 export function relocator(origin: string, session: SessionFiles): RewritePaths | undefined {
-  const [before, after] = [parseOrigin(origin), pathsOf(session)];
+  const before = parseOrigin(origin);
+  const after = pathsOf(session);
   // The artifacts directory differs for each attempt, which is no reason to change the files of a resumed session.
   if (after.slice(0, 4).every((path, index) => path === before[index])) return undefined;
   // Text gets the path with its links, which stays valid when the session moves again.

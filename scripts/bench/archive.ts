@@ -61,9 +61,11 @@ async function throughput(table: Table, cleanup: AsyncDisposableStack): Promise<
       return { rate: (1000 * count) / ms, cpuMs: (cpu().get("all") ?? 0) / count };
     };
   }
-  const [without, withArchive] = [await prepare(), await prepare((await openDatabase(cleanup)).archive)];
+  const without = await prepare();
+  const withArchive = await prepare((await openDatabase(cleanup)).archive);
   for (let round = -2; round < 11; round++) {
-    const [floor, value] = [await without(), await withArchive()];
+    const floor = await without();
+    const value = await withArchive();
     if (round < 0) continue;
     table.add("archived workflows of ten steps, per second", value.rate, { floor: floor.rate, budget: "0.9 times" });
     table.add("CPU time of kruntimes and PostgreSQL per workflow, ms", value.cpuMs, { floor: floor.cpuMs });
@@ -84,7 +86,9 @@ async function filled(cleanup: AsyncDisposableStack, size: number): Promise<Arch
   const { postgres, archive } = await openDatabase(cleanup);
   const terms: Buffer[] = [];
   for (let index = 0; index < samples; index++) {
-    const [workflow, team, inputs] = [`flow-${index % 10}`, `t${index % 13}`, { region: `r${index % 17}` }];
+    const workflow = `flow-${index % 10}`;
+    const team = `t${index % 13}`;
+    const inputs = { region: `r${index % 17}` };
     const phase = index % 7 === 0 ? "Failed" : "Succeeded";
     const spec = { workflowRef: { name: workflow }, inputs };
     await archive.put(

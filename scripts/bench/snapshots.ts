@@ -19,7 +19,9 @@ import { tempDirectory } from "./setup.ts";
 import type { Table } from "./table.ts";
 import { timed } from "./timing.ts";
 
-const [directories, filesInEach, fileBytes] = [100, 50, 20_000];
+const directories = 100;
+const filesInEach = 50;
+const fileBytes = 20_000;
 
 export const addOptions = (command: Command): Command =>
   command.option("--repeats <number>", "number of samples", wholeNumber(1), 5);

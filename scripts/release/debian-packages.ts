@@ -4,7 +4,9 @@ import type { Component } from "../build/sbom.ts";
 export function debianPackages(status: string, release: string): readonly Component[] {
   return status.split(/\n\n+/).flatMap((paragraph) => {
     const field = (name: string) => new RegExp(`^${name}: (.*)$`, "m").exec(paragraph)?.[1];
-    const [name, version, arch] = [field("Package"), field("Version"), field("Architecture")];
+    const name = field("Package");
+    const version = field("Version");
+    const arch = field("Architecture");
     if (name === undefined || version === undefined || !field("Status")?.endsWith(" installed")) return [];
     const purl = `pkg:deb/debian/${name}@${encodeURIComponent(version)}?arch=${arch}&distro=${release}`;
     return [{ type: "library" as const, name, version, purl, "bom-ref": purl }];

@@ -51,7 +51,8 @@ function partnerIn({ uses }: Code, reference: string, { name }: Code): Code | un
 function isRenamed(before: Code, after: Code, assumed = new Map<Code, Code>()): boolean {
   if (assumed.get(before) === after) return true;
   if (before.uses.size !== after.uses.size || shapeOf(before) !== shapeOf(after)) return false;
-  const [old, path] = [[...before.uses.values()], new Map(assumed).set(before, after)];
+  const old = [...before.uses.values()];
+  const path = new Map(assumed).set(before, after);
   return [...after.uses].every(([name, used], index) => {
     const oldUsed = old[index] ?? used;
     // The caller compares the code that the outermost function still uses under the same name.

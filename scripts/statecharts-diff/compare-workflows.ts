@@ -112,7 +112,8 @@ async function compareWith(
   after: Runner,
 ): Promise<{ isSame: boolean; changed: ChangedFact[] }> {
   const newOutcomes = await play(after, scenario);
-  const [old, now] = [factsOf(oldOutcomes), factsOf(newOutcomes)];
+  const old = factsOf(oldOutcomes);
+  const now = factsOf(newOutcomes);
   const differing = [...new Set([...old.keys(), ...now.keys()])]
     .map((fact) => ({ fact, before: old.get(fact) ?? "none", after: now.get(fact) ?? "none" }))
     .filter((each) => each.before !== each.after);

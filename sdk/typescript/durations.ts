@@ -9,7 +9,8 @@ type Durations<Name extends string> = { readonly [K in `${Name}Seconds` | `${Nam
  * @throws TypeError if both are set; RangeError if the seconds are negative, not a number, or more than a year
  */
 export function millisecondsOf<Name extends string>(options: Durations<NoInfer<Name>>, name: Name): number | undefined {
-  const [seconds, ms] = [options[`${name}Seconds`], options[`${name}Ms`]];
+  const seconds = options[`${name}Seconds`];
+  const ms = options[`${name}Ms`];
   if (seconds === undefined) return ms;
   if (ms !== undefined)
     throw new TypeError(`${name}Seconds cannot be combined with ${name}Ms; set only ${name}Seconds`);

@@ -4,7 +4,8 @@ import type { Element } from "./surface.ts";
 /** Splits at the separators that are outside brackets. An unmatched closing bracket ends the list. */
 function split(text: string, separators: string): { parts: string[]; rest: string } {
   const parts = [""];
-  let [depth, at] = [0, 0];
+  let depth = 0;
+  let at = 0;
   for (const [token] of text.matchAll(/"[^"]*"|[=-]>|./gs)) {
     at += token.length;
     if ("([{<".includes(token)) depth++;

@@ -63,7 +63,8 @@ const parentOf = (path: string): string => path.slice(0, Math.max(0, path.lastIn
 
 /** Lists everything that has disappeared, accepts less, or has become required. */
 export function breakingChanges(earlier: readonly Element[], current: readonly Element[]): string[] {
-  const [before, after] = [new Map(earlier), new Map(current)];
+  const before = new Map(earlier);
+  const after = new Map(current);
   const acceptsAnything = (path: string): boolean =>
     path !== "" && (after.get(path)?.open === true || acceptsAnything(parentOf(path)));
   const changed = [...before].flatMap(([path, then]) => {

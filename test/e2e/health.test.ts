@@ -26,7 +26,9 @@ function healthOf(object: Stored): string {
   return execFileSync(program, [check], { input: JSON.stringify(object), encoding: "utf8" });
 }
 
-const [healthy, progressing, failed] = ["Current Healthy", "InProgress Progressing", "Failed Degraded"];
+const healthy = "Current Healthy";
+const progressing = "InProgress Progressing";
+const failed = "Failed Degraded";
 const task = (inline: string) => ({ runtime: "bash", source: { inline } });
 const workflow = (step: object) => ({ jobs: { only: { "runs-on": "bash", steps: [{ name: "only", ...step }] } } });
 const handler = (inline: string) => ({

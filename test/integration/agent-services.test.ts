@@ -55,7 +55,8 @@ test("a session succeeds when it is drained", async () => {
 test("a service that is cancelled just before it has opened ends as Cancelled", async () => {
   const killed = Promise.withResolvers<void>();
   const { executor } = world;
-  const [list, cancel] = [executor.list.bind(executor), executor.cancel.bind(executor)];
+  const list = executor.list.bind(executor);
+  const cancel = executor.cancel.bind(executor);
   let lists = 0;
   // The agent lists the executions first. The session lists them again while it opens.
   executor.list = () => (++lists === 1 ? list() : killed.promise.then(list));

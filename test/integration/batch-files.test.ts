@@ -58,7 +58,8 @@ async function map(files: string, work: BatchWork) {
 
 test("krt map returns the new files with their layout, and leaves out hidden files and unchanged inputs", async () => {
   const files = { "a b.txt": "one", "-n": "two", "deep/é/日本.txt": "three", empty: "" };
-  const [input, output] = [await folder({ ...files, ".env": "secret" }), await folder({ "-n.out": "old" })];
+  const input = await folder({ ...files, ".env": "secret" });
+  const output = await folder({ "-n.out": "old" });
   const ended = await krt(["map", "--input-files", input, "--output-dir", output, "--", "cp", "{}", "{}.out"]);
   expect(ended).toMatchObject({ code: 0, err: expect.stringMatching(/Uploading 4 files.*left out: 1\nSaved 4 files/) });
   expect(await contentsOf(output)).toEqual(
@@ -139,7 +140,8 @@ test("an item fails if the paths of its files are too long in total", async () =
 });
 
 test("files that conflict are all kept and reported, and a local link is never followed", async () => {
-  const [output, elsewhere] = [await folder(), await folder()];
+  const output = await folder();
+  const elsewhere = await folder();
   await symlink(elsewhere, join(output, "link"));
   const script = 'echo same > same; mkdir -p "$(dirname "$1")"; echo "$KRUNTIME_INDEX" > "$1"';
   const { code, err } = await krt(
@@ -168,7 +170,8 @@ test.each(["docs", "mirror"])("an inferred base directory does not overwrite ano
   const files = { "docs/index.md": "home", "docs/api/index.md": "colour" };
   const before = { ...files, "mirror/index.md": "home", "mirror/api/index.md": "old" };
   const root = await folder(before);
-  const [listed, outputDir] = [join(root, "docs/api/index.md"), join(root, output)];
+  const listed = join(root, "docs/api/index.md");
+  const outputDir = join(root, output);
   const args = ["map", "--input-files", "-", "--output-dir", outputDir];
   const stopped = { code: 1, err: expect.stringMatching(/would overwrite .*index.md.*--base-dir/s) };
   expect(await krt([...args, ...recolor], listed)).toMatchObject(stopped);
@@ -188,7 +191,8 @@ test("listed files replace their earlier outputs, also in a parent directory", a
 
 test("a file outside the base directory, or one that moves the base of an edit in place, is rejected", async () => {
   const root = await folder({ README: "", "docs/README": "", "docs/a": "" });
-  const [files, docs] = [[join(root, "README"), join(root, "docs/a")], join(root, "docs")];
+  const files = [join(root, "README"), join(root, "docs/a")];
+  const docs = join(root, "docs");
   expect(() => findFiles(files, docs)).toThrow(/would overwrite .*docs.README/);
   expect(() => findFiles(files, docs, docs)).toThrow(/README.*outside the base directory/);
   expect((await krt(["map", "--base-dir", docs, "--", "true"])).err).toContain("requires --input-files");
@@ -210,7 +214,8 @@ test("saved files do not widen permissions, and add repository metadata only to 
 });
 
 test("the files of a detached Batch can be fetched later, and the sweep keeps its inputs", async () => {
-  const [input, output] = [await folder({ a: "1", "b c": "2", other: "3" }), await folder()];
+  const input = await folder({ a: "1", "b c": "2", other: "3" });
+  const output = await folder();
   const paths = `${input}/a\0${input}/b c\0`;
   await krt(["map", "-d", "--name", "later", "-0", "--input-files", "-", "--", "mv", "{}", "{}.out"], paths);
   expect((await krt(["batch", "results", "later", "--follow", "--output-dir", output])).code).toBe(0);
@@ -266,7 +271,8 @@ test("patterns select files, and invalid inputs are rejected before anything run
 });
 
 test("after the loss of a Pod, each item's files arrive once, without the files of the lost attempt", async () => {
-  const [input, marks] = [await folder({ a: "1", b: "2", c: "3" }), await folder()];
+  const input = await folder({ a: "1", b: "2", c: "3" });
+  const marks = await folder();
   const script = `mv "$1" "$1.out"; if [ "$1" = b ] && mkdir ${marks}/once; then touch partial; sleep 300; fi`;
   const mapping = map(input, { script, parallelism: 1 });
   await expect.poll(() => readdir(marks), { timeout: 30_000 }).toEqual(["once"]);

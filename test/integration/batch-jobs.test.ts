@@ -94,7 +94,8 @@ test("a reference to an artifact that a batch job cannot have is rejected", asyn
 });
 
 test("a Retry of the failed items keeps the other results, unless the list runs again", async () => {
-  const [log, broken] = [join(cluster.directory, "log"), join(cluster.directory, "broken")];
+  const log = join(cluster.directory, "log");
+  const broken = join(cluster.directory, "broken");
   const script = `echo "$1" >> ${log}; printf "$1" | tee "$1.txt"; echo >> "$1.txt"; if grep -qx "$1" ${broken}; then exit 3; fi`;
   const ran = async () => (await readFile(log, "utf8")).split("\n").sort().join("");
   async function retry(attempt: number, failing: string, ...flags: string[]) {

@@ -15,7 +15,9 @@ import { stream } from "#stores/testing/streams.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { TestJob, temporaryDirectory } from "#workflows/github/builtin/testing/job.ts";
 
-const [cache, restore, save] = ["actions/cache@v4", "actions/cache/restore@v4", "actions/cache/save@v4"];
+const cache = "actions/cache@v4";
+const restore = "actions/cache/restore@v4";
+const save = "actions/cache/save@v4";
 const dayMs = 86_400_000;
 
 function namespace(budgetBytes = 1_000_000) {
@@ -25,7 +27,9 @@ function namespace(budgetBytes = 1_000_000) {
   const keeper = (more = {}) => new CacheKeeper({ store, budgetBytes, clock: { ...clock, now }, random, ...more });
   async function job(scopes = ["main"], changes: Partial<CacheStore> = {}) {
     const root = temporaryDirectory();
-    const [files, directory, exited] = [await openSystemFiles(root), `${root}/cache`, new AbortController()];
+    const files = await openSystemFiles(root);
+    const directory = `${root}/cache`;
+    const exited = new AbortController();
     await files.makeDirectory(directory);
     const caches = keeper({ store: { ...store, ...changes } });
     const disk = { reserver: () => unlimitedSpace };
@@ -47,7 +51,8 @@ function namespace(budgetBytes = 1_000_000) {
 test("a job restores the files, links and modes that a job on another Pod saved, and the exchange leaves no files", async () => {
   const { job } = namespace();
   const inputs = { key: "k", path: "out\n~/.tool" };
-  const [first, second] = [await job(), await job()];
+  const first = await job();
+  const second = await job();
   const step = await first.uses(cache, inputs);
   first.write({ "out/run": "#!/bin/sh\necho ran" }).run("ln -s run out/link; head -c 20000000 /dev/zero > ~/.tool");
   await step.post();
@@ -84,7 +89,8 @@ test("a branch prefers its own entries, reads those of the default branch, and w
 test("an entry is immutable, belongs to its paths, and is not transferred for lookup-only", async () => {
   const { job, saved } = namespace();
   for (const file of ["first", "second"]) expect((await saved("k", file)).warnings).toEqual([]);
-  const [reader, inputs] = [await job(), { key: "k", path: "file" }];
+  const reader = await job();
+  const inputs = { key: "k", path: "file" };
   const { outputs } = await reader.uses(cache, { ...inputs, "lookup-only": "true" });
   expect([outputs, reader.run("ls")]).toEqual([{ "cache-hit": "true" }, ""]);
   await reader.uses(restore, inputs);

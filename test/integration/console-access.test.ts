@@ -107,7 +107,9 @@ test("connections that send nothing neither block a login nor close a page", asy
 });
 
 test("the unfinished requests of one user do not block another user", async () => {
-  const [ann, annAgain, bob] = [await logIn("ann"), await logIn("ann.2"), await logIn("bob")];
+  const ann = await logIn("ann");
+  const annAgain = await logIn("ann.2");
+  const bob = await logIn("bob");
   const held = await Promise.all(Array.from({ length: 32 }, () => unfinishedPost("/api/start/default/a", ann.cookie)));
   await expect.poll(() => act(annAgain)).toBe(429);
   expect(await act(bob)).toBe(400);

@@ -202,7 +202,8 @@ test("the code interpreter keeps variables in contexts, and is interrupted at th
 describe("a sandbox", () => {
   test("is listed by its metadata until it is killed, which also ends its commands", async () => {
     const metadata = { "a key": "50% & more" };
-    const [first, second] = [await create({ metadata }), await create({ metadata })];
+    const first = await create({ metadata });
+    const second = await create({ metadata });
     const pages = Sandbox.list({ query: { metadata }, limit: 1 });
     expect(await pages.nextItems()).toMatchObject([{ sandboxId: second.sandboxId, metadata }]);
     expect(await pages.nextItems()).toMatchObject([{ sandboxId: first.sandboxId, state: "running" }]);
@@ -215,7 +216,8 @@ describe("a sandbox", () => {
   });
 
   test("ends at its timeout, or is paused with its files if it asks for that", async () => {
-    const [ending, pausing] = [await create(), await create({ lifecycle: { onTimeout: "pause" } })];
+    const ending = await create();
+    const pausing = await create({ lifecycle: { onTimeout: "pause" } });
     await pausing.files.write("kept", "yes");
     await Promise.all([ending.setTimeout(0), pausing.setTimeout(0)]);
     expect((await cluster.finished(ending.sandboxId)).status?.phase).toBe("Timeout");

@@ -82,7 +82,8 @@ describe.each([
   ["the gateway", "remote", (): FunctionClient => gateway],
 ])("the SDK with %s", (_, prefix, clientOf) => {
   test("no call fails while a Run is replaced, new code is deployed, a deployment fails, or it is rolled back", async () => {
-    const [client, name] = [clientOf(), `${prefix}-live`];
+    const client = clientOf();
+    const name = `${prefix}-live`;
     await server.create(runs, { metadata: { name, namespace }, spec: specOf(returning(0)) });
     await server.until(runs, name, ({ status }) => status?.phase === "Ready");
     const deploy = (inline: string) => client.deployFunction(name, specOf(inline));
@@ -102,7 +103,8 @@ describe.each([
   });
 
   test("a deployment warns about the settings that it removes, also after a failed deployment", async () => {
-    const [client, name] = [clientOf(), `${prefix}-staged`];
+    const client = clientOf();
+    const name = `${prefix}-staged`;
     const warnings: string[] = [];
     const deploy = (spec: RunSpec) => client.deployFunction(name, spec, { onWarning: (text) => warnings.push(text) });
     const mode = { function: { handler: "v.handle", callTimeout: "5m" } };
@@ -114,7 +116,8 @@ describe.each([
   });
 
   test("a large folder is deployed, scaled, listed and deleted", async () => {
-    const [client, name] = [clientOf(), `${prefix}-folder`];
+    const client = clientOf();
+    const name = `${prefix}-folder`;
     await save(`${name}/data.bin`, randomBytes(300_000));
     const from = dirname(
       await save(`${name}/main.py`, "import os\ndef handle(event): return os.path.getsize('data.bin')"),

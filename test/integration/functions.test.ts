@@ -57,9 +57,11 @@ test.each([
     const name = `warm-${ending}`;
     const run = await deploy(functionRun(name, `greet.${ending}`, source));
     expect(run.status).toMatchObject({ phase: "Ready", endpoint: { protocol: "HTTP" } });
-    const [first, second] = [await call(run, "1"), await call(run, "2")];
+    const first = await call(run, "1");
+    const second = await call(run, "2");
     expect([first, second]).toMatchObject([{ code: 200 }, { code: 200 }]);
-    const [[one, pid], [two, again]] = [JSON.parse(first.text), JSON.parse(second.text)];
+    const [one, pid] = JSON.parse(first.text);
+    const [two, again] = JSON.parse(second.text);
     expect([one, two, again]).toEqual([1, 2, pid]);
 
     await cluster.client.of(runs).patch({ name, namespace }, { spec: { termination: { mode: "Drain" } } });

@@ -96,7 +96,8 @@ test("an event of a task arrives while the task is still running", async () => {
 });
 
 test("a task outlives the timeout of the proxy and runs once", async () => {
-  const [gate, log] = [`${cluster.directory}/task-gate`, `${cluster.directory}/task-log`];
+  const gate = `${cluster.directory}/task-gate`;
+  const log = `${cluster.directory}/task-log`;
   let requests = 0;
   // The task ends only after several requests, so a poll must have timed out before.
   const countingToken = async () => {

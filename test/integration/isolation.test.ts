@@ -20,7 +20,8 @@ test("each attempt of an isolated Run gets a fresh single-use Pod, whose agent r
     bashRun("alone", "echo try; [ $KRUNTIME_ATTEMPT = 2 ]", { isolation: "Pod", retryPolicy }),
   );
   await cluster.create(runs, bashRun("among", "true"));
-  const [alone, among] = [(await cluster.finished("alone")).status, (await cluster.finished("among")).status];
+  const alone = (await cluster.finished("alone")).status;
+  const among = (await cluster.finished("among")).status;
   expect([alone?.phase, alone?.assignmentEpoch]).toEqual(["Succeeded", 2]);
   expect(new Set([alone?.attempts?.[0]?.pod, alone?.assignedPod, among?.assignedPod]).size).toBe(3);
   const used = await cluster.until(

@@ -59,7 +59,8 @@ interface Case {
   readonly logs: { readonly out: string; readonly err?: unknown } | { readonly advice: string };
 }
 
-const [succeeded, ready] = ["ended as Succeeded", "is ready"];
+const succeeded = "ended as Succeeded";
+const ready = "is ready";
 const noLogs = { advice: "krt describe" };
 const named = (name: string) => `--name ${name} --label test=${name}`;
 
@@ -161,7 +162,8 @@ describe.each(Object.keys(cases) as (keyof typeof kinds)[])("%s", (plural) => {
     for (const spelling of spellings) expect(await output(`get ${spelling} ${name} -o name`)).toBe(printed);
 
     for (const line of [`${onKind("list")} -l test=${name}`, onObject("get")]) {
-      const [out, interrupt] = [new Capture(), new AbortController()];
+      const out = new Capture();
+      const interrupt = new AbortController();
       const watching = krt(`${line} --watch -o jsonpath={.metadata.name}={.metadata.labels.seen};`, {
         out,
         interrupted: interrupt.signal,
@@ -287,7 +289,9 @@ test("wait exits with 1 for a failure, and with 3 at its timeout", async () => {
 });
 
 test("a watched table shows a session that ends, and reports its deletion", async () => {
-  const [out, err, interrupt] = [new Capture(), new Capture(), new AbortController()];
+  const out = new Capture();
+  const err = new Capture();
+  const interrupt = new AbortController();
   const watching = krt("session list --watch", { out, err, interrupted: interrupt.signal });
   await expect.poll(() => out.text).toMatch(/^NAME +PHASE .*\nsource +Ready /);
   await output("session close source");

@@ -133,7 +133,8 @@ const run = (client: ToolCaller, command: string) =>
 test("HTTP clients need the token, and each gets a separate sandbox", async () => {
   const { server, connect } = await overHttp();
   await expect(connect("wrong")).rejects.toThrow();
-  const [one, other] = [await connect("secret"), await connect("secret")];
+  const one = await connect("secret");
+  const other = await connect("secret");
   await run(one, "touch mine");
   expect((await run(one, "ls")).text).toContain("mine");
   expect((await run(other, "ls")).text).toBe("exit code 0");
@@ -165,7 +166,8 @@ test("excessive output loses no files, and a truncated file reports where to con
 
 test("the name in the URL selects the sandbox in every revision, until the sandbox is deleted or expires", async () => {
   const { server, clock, connect, connectCurrent } = await overHttp();
-  const [one, other] = [await connectCurrent("/one"), await connectCurrent("/other")];
+  const one = await connectCurrent("/one");
+  const other = await connectCurrent("/other");
   await run(one, "touch first");
   await run(other, "touch second");
   expect((await run(await connect("secret", "/one"), "ls")).text).toBe("exit code 0\nstandard output:\nfirst\n");
@@ -181,7 +183,8 @@ test("the name in the URL selects the sandbox in every revision, until the sandb
 test("without a name in the URL, clients fall back to a revision with sessions and never share a sandbox", async () => {
   const { server, connectCurrent } = await overHttp();
   await expect(connectCurrent("")).rejects.toThrow();
-  const [one, other] = [await connectCurrent("", anyRevision), await connectCurrent("", anyRevision)];
+  const one = await connectCurrent("", anyRevision);
+  const other = await connectCurrent("", anyRevision);
   await run(one, "touch mine");
   expect((await run(one, "ls")).text).toContain("mine");
   expect((await run(other, "ls")).text).toBe("exit code 0");

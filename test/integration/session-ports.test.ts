@@ -274,7 +274,10 @@ test("krt prints a URL, and forwards ports until it is interrupted", async () =>
   const { out: url } = await krt(["url", "web", String(port), "--expires-in", "5m"]);
   expect((await send(url.trim())).resume().statusCode).toBe(200);
 
-  const [out, err, interrupt, unused] = [new Capture(), new Capture(), new AbortController(), await freePort()];
+  const out = new Capture();
+  const err = new Capture();
+  const interrupt = new AbortController();
+  const unused = await freePort();
   const ended = krt(["port-forward", "web", `:${port}`, `:${unused}`], { out, err, interrupted: interrupt.signal });
   await expect.poll(() => out.text).toContain(`-> ${unused}\n`);
   const [working, broken] = [...out.text.matchAll(/Forwarding from (\S+)/g)].map(([, local]) => `http://${local}`);

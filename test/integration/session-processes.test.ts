@@ -48,7 +48,9 @@ test("krt describes a link, and prints changes until it is interrupted", async (
   await session.exec("mkdir d; ln -s d link");
   expect((await krt("stat lab link")).out).toMatch(/\nSymlink +1 +0777 +\d+:\d+ +\S+ +link -> d\n$/);
   expect((await krt("stat lab link -L")).out).toMatch(/\nDirectory /);
-  const [out, err, interrupt] = [new Capture(), new Capture(), new AbortController()];
+  const out = new Capture();
+  const err = new Capture();
+  const interrupt = new AbortController();
   const watching = krt("watch lab d", { out, err, interrupted: interrupt.signal });
   await expect.poll(() => err.text, patiently).toBe("krt: watching d\n");
   await session.writeFile("d/new\nline", "x");

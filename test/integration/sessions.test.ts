@@ -257,7 +257,8 @@ test("a session with a client can be cancelled with a long reason", async () => 
 
 test("aborting the signal of an open session cancels it, unless it was closed first", async () => {
   const stop = new AbortController();
-  const [aborted, closed] = [await open({ signal: stop.signal }), await open({ signal: stop.signal })];
+  const aborted = await open({ signal: stop.signal });
+  const closed = await open({ signal: stop.signal });
   await closed.close();
   stop.abort();
   expect((await aborted.run.wait()).status.phase).toBe("Cancelled");

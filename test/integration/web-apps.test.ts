@@ -25,7 +25,8 @@ let server: TestCluster;
 let cluster: Cluster;
 let env: { PATH: string };
 let gateway: Pool;
-let [url, token] = ["", ""];
+let url = "";
+let token = "";
 
 beforeAll(async () => {
   const pins = join(apps, "requirements.txt");

@@ -118,7 +118,9 @@ describe.each(cases)("the timeline of $name", ({ kind, spec, events }) => {
 });
 
 const first = (samples: readonly Event[]): Event => samples[0] ?? expect.unreachable();
-const [assign, claim, succeed] = [first(runSamples.ASSIGN), first(runSamples.CLAIM), first(runSamples.SUCCEED)];
+const assign = first(runSamples.ASSIGN);
+const claim = first(runSamples.CLAIM);
+const succeed = first(runSamples.SUCCEED);
 const old = { isOld: true };
 
 test("a Run that succeeds stores only its assignment, because its timestamps prove the rest", () => {

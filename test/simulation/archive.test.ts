@@ -88,7 +88,8 @@ async function archivedFailure(
 
 test("two simultaneous Retries recreate one run, which keeps its successful jobs and called runs", async () => {
   using t = await archivedFailure();
-  const [first, second] = [await t.retry(), await t.retry()];
+  const first = await t.retry();
+  const second = await t.retry();
   await t.elapse(3000);
   expect(first()).toMatchObject({
     phase: "Succeeded",
@@ -167,7 +168,8 @@ test("a restored run can be retried again, and its data is swept only after its 
 test("a Retry stays pending while the archive is down, and other actions do not", async () => {
   using t = await archivedFailure();
   t.archive.isDown = true;
-  const [pinned, byName] = [await t.retry(), await t.retry({ workflowRef: { name: "nightly" } })];
+  const pinned = await t.retry();
+  const byName = await t.retry({ workflowRef: { name: "nightly" } });
   await t.elapse(50_000);
   expect(pinned()).toMatchObject({ phase: "Pending", reason: "ArchiveUnavailable" });
   expect(byName()?.phase).toBe("Failed");
@@ -196,7 +198,8 @@ test("a rejected Retry creates nothing, and leaves a run with the same name alon
 
   await t.world.user.of(workflowRuns).create({ metadata, spec: other });
   await t.elapse(3000);
-  const [before, collision] = [t.live(), await t.retry()];
+  const before = t.live();
+  const collision = await t.retry();
   await t.elapse(1000);
   expect([collision()?.reason, t.live()]).toEqual(["NameCollision", before]);
 });

@@ -102,7 +102,8 @@ test("a run whose page was deleted starts nothing, and does not hold up other ru
     },
   });
   await t.until(() => Boolean(t.stored()?.jobDetails?.pages.length));
-  const [before, count] = [t.stored(), t.started.length];
+  const before = t.stored();
+  const count = t.started.length;
   const spec = { jobs: { small: { "runs-on": "bash", steps: [{ run: "sim exits 0" }] } } };
   await t.world.user.of(workflowRuns).create({ metadata: { name: "small", namespace }, spec });
   await t.until(() => t.world.object(workflowRuns, "small")?.status?.phase === "Succeeded");

@@ -60,7 +60,8 @@ export function intercept(
   { api }: ControlPlane,
   change: (request: ApiRequest) => ApiRequest | Promise<ApiRequest>,
 ): void {
-  const [handle, watch] = [api.handle.bind(api), api.watch.bind(api)];
+  const handle = api.handle.bind(api);
+  const watch = api.watch.bind(api);
   api.handle = async (request) => handle(await change(request));
   api.watch = async (request) => watch(await change(request));
 }

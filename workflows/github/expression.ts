@@ -82,7 +82,8 @@ export function evaluateSource(source: string, scope: EvaluationScope): data.Exp
 /** Converts a scalar to a string, and replaces each expression with its value. Do not use this function for scripts. */
 export function evaluateString(value: Scalar | undefined, scope: EvaluationScope): string {
   if (typeof value !== "string") return toData(value).coerceString();
-  let [result, from] = ["", 0];
+  let result = "";
+  let from = 0;
   for (const { start, end, source } of spansOf(value)) {
     result += value.slice(from, start) + evaluateSource(source, scope).coerceString();
     if (result.length > limits.valueLength)

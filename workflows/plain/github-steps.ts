@@ -29,7 +29,8 @@ export function listSteps({ steps = [], github }: Pick<JobSpec, "steps" | "githu
   );
   const hooks = (phase: "pre" | "post") =>
     main.filter(({ form }) => form[phase]).map((step) => ({ ...step, phase, name: hookName(phase, step.key) }));
-  const [pre, post] = [hooks("pre"), hooks("post").reverse()];
+  const pre = hooks("pre");
+  const post = hooks("post").reverse();
   // Without their own steps, pre scripts run with the main step, and post scripts run in the last step.
   const fits = main.length + pre.length + post.length <= maxWrittenSteps;
   const mayLeavePost = main.some(({ form: { step } }) => step.uses !== undefined && !builtinInfo(step.uses));

@@ -50,7 +50,8 @@ interface Words {
 export function splitWords(text: string): Words | string {
   const words: string[] = [];
   let word: string | undefined;
-  let [hasWildcard, hasQuotedWildcard] = [false, false];
+  let hasWildcard = false;
+  let hasQuotedWildcard = false;
   if (text.includes(wordTerminator)) return "the value contains a control character that cannot be passed to a script";
   for (let at = 0; at < text.length; at++) {
     const char = text.charAt(at);

@@ -70,7 +70,8 @@ export function useTableFocus(
       if (row !== null) history.replaceState({ row: row.dataset.key, top: row.getBoundingClientRect().top }, "");
     },
     onKeyDown(event) {
-      const [rowStep, linkStep] = [rowSteps[event.key], linkSteps[event.key]];
+      const rowStep = rowSteps[event.key];
+      const linkStep = linkSteps[event.key];
       if (event.altKey || event.ctrlKey || event.metaKey || (rowStep ?? linkStep) === undefined) return;
       event.preventDefault();
       if (rowStep !== undefined) {

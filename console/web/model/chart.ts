@@ -21,7 +21,8 @@ export function historySteps(model: StatechartModel, { entries, dropped }: Timel
     const transitions = (named.length > 0 ? named : arrow).map(({ id }) => id);
     const next = entries[index + 1];
     const isContiguous = next?.from === entry.to && (index > 0 || dropped === 0);
-    const [start, end] = [parseTime(entry.time), parseTime(next?.time)];
+    const start = parseTime(entry.time);
+    const end = parseTime(next?.time);
     // Different components write the times, and their clocks can disagree.
     const durationMs = isContiguous && start !== undefined && end !== undefined ? Math.max(0, end - start) : undefined;
     return { ...entry, index, transitions, durationMs };

@@ -63,7 +63,8 @@ export function Timeline({ run: { status }, jobs, links }: Props) {
       <nav aria-label="Rows of the timeline" {...roving}>
         {rows.map((row) => {
           const { job, step, depth, spans, isCritical } = row;
-          const [waited, ran] = [span(totalOf(spans, "waiting")), span(totalOf(spans, "running"))];
+          const waited = span(totalOf(spans, "waiting"));
+          const ran = span(totalOf(spans, "running"));
           const name = step === undefined ? job.label : `${job.label} › ${step.title}`;
           const description = `waited ${waited}, ran ${ran}${isCritical ? ", on the critical path" : ""}`;
           return (

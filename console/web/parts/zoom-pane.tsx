@@ -52,7 +52,8 @@ export function ZoomPane({ width, height, children }: Props) {
   const anchor = useRef<Point & { readonly x: number; readonly y: number }>(undefined);
   const boxOf = ({ current }: typeof viewport) => (current as HTMLElement).getBoundingClientRect();
   const zoom = (factor: number, point?: Point) => {
-    const [view, box] = [boxOf(viewport), boxOf(drawing)];
+    const view = boxOf(viewport);
+    const box = boxOf(drawing);
     const { clientX, clientY } = point ?? { clientX: view.x + view.width / 2, clientY: view.y + view.height / 2 };
     anchor.current = { clientX, clientY, x: (clientX - box.x) / box.width, y: (clientY - box.y) / box.height };
     setChosen((old = fit) => {
@@ -92,7 +93,8 @@ export function ZoomPane({ width, height, children }: Props) {
   const grabbed = useRef<Point>(undefined);
   const onPointerMove = (event: PointerEvent) => {
     if (event.pointerType !== "mouse" || event.buttons !== 1) grabbed.current = undefined;
-    const [from, element] = [grabbed.current, event.currentTarget as HTMLElement];
+    const from = grabbed.current;
+    const element = event.currentTarget as HTMLElement;
     if (!from || (!element.hasPointerCapture(event.pointerId) && distance(from, event) < dragDistance)) return;
     // With the capture, the end of a drag is not a click on the link under the pointer.
     element.setPointerCapture(event.pointerId);

@@ -386,7 +386,8 @@ test("a job that calls a Workflow continues its WorkflowRun, which cannot be ret
   await world.run("ci", { kept: { uses: "inner" }, call: { uses: "inner" }, z: job(["one"], { needs: ["call"] }) });
   const inner = async (id: string) => (await jobs())[id]?.workflowRunName ?? "";
   for (const step of ["good", "bad"]) await world.finish(await inner("kept"), step, "one");
-  const [kept, first] = [await inner("kept"), await inner("call")];
+  const kept = await inner("kept");
+  const first = await inner("call");
   await world.finish(first, "good", "one");
   await world.finish(first, "bad", "one", "Failed");
   await world.plane.settle();

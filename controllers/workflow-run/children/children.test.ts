@@ -232,7 +232,8 @@ test("a cycle of owners does not cause an endless loop", async () => {
       metadata: { name, namespace },
       spec: { jobs: { a: { "runs-on": "bash", steps: [{ name: "one", run: "true" }] } } },
     });
-  const [one, two] = [await create("one"), await create("two")];
+  const one = await create("one");
+  const two = await create("two");
   const owned = (child: string, owner: WorkflowRun) => {
     const { name, uid } = owner.metadata;
     const reference = { apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowRun", name, uid, controller: true };

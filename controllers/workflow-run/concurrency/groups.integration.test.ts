@@ -213,7 +213,8 @@ test("a job that is replaced while its run is suspended releases the group", asy
 });
 
 const inputs = { outer: {}, inner: {} };
-const [outer, inner] = ["${{ inputs.outer }}", "${{ inputs.inner }}"];
+const outer = "${{ inputs.outer }}";
+const inner = "${{ inputs.inner }}";
 const call = (uses: string): JobSpec => ({ uses, with: { outer, inner } });
 const later = (second: JobSpec) => ({ first: waits("10s"), second: { ...second, needs: "first" } });
 

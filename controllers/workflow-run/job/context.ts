@@ -77,14 +77,16 @@ export function sharedContext(context: RunContext, plan: WorkflowPlan, status: W
 export function selectJob(jobs: Jobs, job: JobPlan, id = job.id): Pick<JobContext, "job" | "jobStatus" | "instance"> {
   const jobStatus = memberOf(jobs, id) ?? newJob();
   if (id === job.id) return { job, jobStatus };
-  const [index, total] = [Number(id.slice(job.id.length + 1)), memberOf(jobs, job.id)?.instances ?? 0];
+  const index = Number(id.slice(job.id.length + 1));
+  const total = memberOf(jobs, job.id)?.instances ?? 0;
   const values = { ...(jobStatus.matrix as object | undefined) };
   return { job: { ...job, id }, jobStatus, instance: { job: job.id, index, total, values } };
 }
 
 /** Returns the context of a job as it is stored, or undefined if the job does not exist. */
 export function storedJobContext(context: RunContext, id: string): JobContext | undefined {
-  const [plan, status] = [planIn(context.source), context.run.status];
+  const plan = planIn(context.source);
+  const status = context.run.status;
   const job = plan && planOf(plan, id);
   return job && status && { ...sharedContext(context, plan, status), ...selectJob(status.jobs ?? {}, job, id) };
 }

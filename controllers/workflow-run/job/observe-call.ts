@@ -36,7 +36,8 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, JobConte
     return !built.ok && built.waitsForRuntime ? { message: built.message } : undefined;
   },
   DUE(context, job) {
-    const [{ now }, kind] = [context, kindOf(context)];
+    const { now } = context;
+    const kind = kindOf(context);
     const earlier = kind.earlierChild?.(context);
     if (earlier === undefined) return { ...nameOf(context, job.collision ?? 0), now };
     return { ...kind.nameField(earlier), startTime: timestamp(now), now };
@@ -109,7 +110,8 @@ function nameOf(context: JobContext, collision: number): ChildName {
 }
 
 function requested(context: JobContext): Requested<Child> | undefined {
-  const [job, stored] = [context.jobStatus, storedJob(context)];
+  const job = context.jobStatus;
+  const stored = storedJob(context);
   const name = job.workflowRunName ?? job.batchName;
   if (name === undefined || (stored?.workflowRunName ?? stored?.batchName) !== name) return undefined;
   return { name, found: kindOf(context).find(context, name) ?? { kind: "absent" } };

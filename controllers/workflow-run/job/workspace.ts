@@ -55,10 +55,8 @@ function writtenContainer(context: JobContext): JobContainer | undefined {
   if (values.dialect) return values.dialect.container(job, () => jobValuesOf(context));
   const host = chainOf(job)?.host;
   if (host === undefined) return undefined;
-  const [runtime, image] = [
-    runtimeName(host.runsOn, jobValuesOf(context)),
-    evaluateTemplate(host.image, jobValuesOf(context)),
-  ];
+  const runtime = runtimeName(host.runsOn, jobValuesOf(context));
+  const image = evaluateTemplate(host.image, jobValuesOf(context));
   return runtime.ok && image.ok ? { runtime: runtime.value, image: image.value } : undefined;
 }
 

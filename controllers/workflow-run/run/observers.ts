@@ -58,7 +58,8 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
   ...endingObservers,
   FREEZE: ({ source }) => (source.kind === "unfrozen" ? { name: source.name } : undefined),
   START(context) {
-    const [{ source, now }, name] = [context, displayNameOf(context)];
+    const { source, now } = context;
+    const name = displayNameOf(context);
     if (source.kind !== "plan" || !source.compiled.ok || name?.ok === false) return undefined;
     const { compiled, snapshotRef } = source;
     const trigger = valuesOf(context).dialect?.trigger();

@@ -56,7 +56,8 @@ test("artifacts fill a summary up to the free space or the limit of listed jobs"
   const property = fc.property(largeJobs, fc.nat(200_000), (jobs, free) => {
     const summary = summarizeJobs(jobs);
     const filled = withArtifacts(summary, jobs, free);
-    const [count, added] = [Object.keys(filled).length, bytesOf(filled) - bytesOf(summary)];
+    const count = Object.keys(filled).length;
+    const added = bytesOf(filled) - bytesOf(summary);
     expect(count).toBeLessThanOrEqual(maxListedJobs);
     // The estimate omits the key `artifacts` of the instances that the summary already lists.
     expect(added).toBeLessThanOrEqual(free + 1000);

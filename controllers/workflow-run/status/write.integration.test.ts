@@ -50,7 +50,8 @@ test.each([
 ])("%s start (with pages: %s)", async (_, hasPages, jobs, count) => {
   const t = await create({ jobs, parallelism: 2 });
   await t.start();
-  const [stored, loaded] = [await t.stored(), await t.loaded()];
+  const stored = await t.stored();
+  const loaded = await t.loaded();
   expect(Object.values(loaded?.jobs ?? {}).filter(({ phase }) => phase !== "Failed")).toHaveLength(count);
   if (hasPages) expect(bytesOf(stored)).toBeLessThan(40 * 1024);
   else expect(stored).toEqual(loaded);

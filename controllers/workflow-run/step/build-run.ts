@@ -75,7 +75,9 @@ export function buildRun(context: StepContext): ChildRunResult {
     const artifactInputs = [...listed, ...(built.spec.artifactInputs ?? [])];
     return { ok: true, run: stepRun(child, { ...built.spec, ...(artifactInputs.length > 0 && { artifactInputs }) }) };
   }
-  const [inherited, env, values] = [scope.inherited(), stepEnv(scope, step), ownValues(scope, step)];
+  const inherited = scope.inherited();
+  const env = stepEnv(scope, step);
+  const values = ownValues(scope, step);
   const failure = [inherited, env, values].find(({ ok }) => !ok);
   if (!inherited.ok || !env.ok || !values.ok) {
     const message = `step "${step.name}": ${failure?.ok === false ? failure.message : "it has no values"}`;

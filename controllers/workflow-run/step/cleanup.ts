@@ -50,7 +50,8 @@ function extraCleanupMsAt(context: JobContext, { outer, inner }: StepPosition, a
 export function observeStopping(context: JobContext, position = afterAllSteps, action?: StepContext): StoppingParent[] {
   const { phase, stopTime, pauseTime, steps = [] } = action?.stepStatus ?? context.jobStatus;
   if (phase !== "Stopping") return [];
-  const [start, pause] = [parseTime(stopTime), parseTime(pauseTime)];
+  const start = parseTime(stopTime);
+  const pause = parseTime(pauseTime);
   const extraCleanupMs = extraCleanupMsAt(context, position, action);
   return [
     {

@@ -142,7 +142,9 @@ test.each([
 });
 
 test("in a run of the latest commit, the first lookup applies to all jobs and called workflows", async () => {
-  const [ref, first, second] = ["refs/heads/main", "a".repeat(40), "b".repeat(40)];
+  const ref = "refs/heads/main";
+  const first = "a".repeat(40);
+  const second = "b".repeat(40);
   const { request, secretsOf, status } = await run(
     `jobs: {a: ${job("{id: s, if: github.sha, run: x}")}, b: ${job()}, c: {uses: ./called.yml}, d: ${job(undefined, "needs: a")}}`,
     {

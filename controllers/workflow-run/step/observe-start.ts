@@ -18,7 +18,8 @@ import { outerValues, ownValues } from "./scope.ts";
 /** Reports the state of the job and the value of `if` to a step whose predecessors have finished. */
 export function observeStart(context: StepContext): StepStartFacts {
   const { scope, step } = context;
-  const [stopping, parent] = [stoppingAround(context), stopCause(context)];
+  const stopping = stoppingAround(context);
+  const parent = stopCause(context);
   const { phase, reason, message = "" } = parent;
   const progress = stopping.length > 0 ? progressOfEnding(parent) : progressOfSteps(scope.steps);
   const evaluate = (plan: StepPlan) => evaluateIf(plan.if, () => outerValues(scope), progress);

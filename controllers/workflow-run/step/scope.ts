@@ -65,7 +65,8 @@ export function actionScope(
     return known.ok ? evaluateEnv(plan.env, known.values) : known;
   });
   const inherited = once((): EnvResult => {
-    const [first, second] = [outer.inherited(), stepEnv(atStart, parent)];
+    const first = outer.inherited();
+    const second = stepEnv(atStart, parent);
     if (!first.ok) return first;
     return second.ok ? { ok: true, env: { ...first.env, ...second.env } } : second;
   });

@@ -103,7 +103,8 @@ test("a burst is rejected if all replicas are busy, and waits if the Function ca
 test("calls at zero replicas are reported by each router, and continue when a replica is ready", async () => {
   const world = await FunctionWorld.start();
   const owner = await world.function({ autoscaling });
-  const [a, b] = [await serve(world), await serve(world, { replica: "b" })];
+  const a = await serve(world);
+  const b = await serve(world, { replica: "b" });
   const waiting = [a.call(), a.call(), b.call()];
   await expect.poll(() => world.demand(owner)).toBe(3);
   await world.run("new", owner);
@@ -185,7 +186,8 @@ test("metrics count calls and errors only for functions that exist, and are adde
   const world = await FunctionWorld.start();
   await world.run("good");
   await world.run("bad", undefined, failing(500, "HandlerFailed"));
-  const [a, b] = [await serve(world), await serve(world, { replica: "b" })];
+  const a = await serve(world);
+  const b = await serve(world, { replica: "b" });
   await Promise.all([a.call("good"), a.call("bad"), a.call("bad"), a.call("made-up"), b.call("bad")]);
   await expect.poll(a.scrape).toContain('calls_total{function_namespace="team",function="bad",code="5xx"} 2');
   await expect.poll(a.scrape).toContain('duration_seconds_count{function_namespace="team",function="good"} 1');

@@ -205,7 +205,8 @@ describe.each([
 
   test("two concurrent puts of an artifact leave one of them intact", async () => {
     const { open, files } = await make();
-    const [a, b] = [open(), open()];
+    const a = open();
+    const b = open();
     const contents = ["a".repeat(50_000), "b".repeat(50_000)];
     const [stored] = await Promise.all([
       a.put(target, stream(contents[0] ?? "", 1000), { maxBytes }),

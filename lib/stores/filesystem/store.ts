@@ -82,7 +82,8 @@ class FilesystemStore implements Store {
   #objectsIn(area: () => string): CacheStore {
     return {
       put: async (name, source, options) => {
-        const [directory, path] = [this.#path(area()), objectPath(area(), name)];
+        const directory = this.#path(area());
+        const path = objectPath(area(), name);
         await blameStore(() => this.#files.makeDirectory(directory));
         const { bytes, result } = measure(path, source, options);
         await this.#replace(directory, this.#path(path), bytes, 0o640);

@@ -41,7 +41,8 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])("a failure of call %i is not lost", async (f
 });
 
 test("rethrows a source error unchanged, after all writes have finished", async () => {
-  const [writer, error] = [disk(), new Error("cut")];
+  const writer = disk();
+  const error = new Error("cut");
   await expect(writeDurably(writer, five(error))).rejects.toBe(error);
   expect(writer.state.inFlight).toBe(0);
 });

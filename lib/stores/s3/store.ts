@@ -42,7 +42,8 @@ function runOf(path: string): string | undefined {
 /** A {@link Store} in a bucket, with the paths of the filesystem store as keys. */
 export function createS3Store({ owner, ...options }: ClientOptions & { readonly owner: StoreOwner }): Store {
   const bucket = new Bucket(options);
-  const [caches, workspaces] = [cachesPath(owner), cachesPath(owner, "workspaces")];
+  const caches = cachesPath(owner);
+  const workspaces = cachesPath(owner, "workspaces");
   const locationOf = (path: string) => ({ s3: { bucket: bucket.name, key: bucket.prefix + path } });
 
   /** Returns undefined if the Run has no owner marker. */

@@ -129,7 +129,8 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
 
     test("two concurrent puts of an artifact leave one of them intact", async () => {
       const subject = await make();
-      const [a, b] = [subject.open(owner), subject.open(owner)];
+      const a = subject.open(owner);
+      const b = subject.open(owner);
       const contents = ["a".repeat(50_000), "b".repeat(50_000)] as const;
       const [stored] = await Promise.all([
         a.put(target, stream(contents[0], 1000), { maxBytes }),
@@ -167,7 +168,8 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       "owner %j can neither read, replace, list nor remove",
       async (other) => {
         const subject = await make();
-        const [mine, theirs] = [subject.open(owner), subject.open({ ...owner, ...other })];
+        const mine = subject.open(owner);
+        const theirs = subject.open({ ...owner, ...other });
         const locator = locatorOf(mine, await mine.put(target, stream("mine"), { maxBytes }));
         await expect(theirs.open(locator)).rejects.toThrow(ArtifactInvalidError);
         await expect(theirs.stat(locator)).rejects.toThrow(ArtifactInvalidError);
@@ -184,7 +186,8 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       const locator = locatorOf(old, await old.put(target, stream("old"), { maxBytes }));
       const restored = (isOwned: boolean, namespace = owner.namespace) =>
         subject.open({ clusterUid: "c2", namespace, previousClusters: [{ uid: owner.clusterUid, isOwned }] });
-      const [drill, successor] = [restored(false), restored(true)];
+      const drill = restored(false);
+      const successor = restored(true);
       await expect(drill.put(target, stream("new"), { maxBytes })).rejects.toThrow(ArtifactInvalidError);
       await expect(drill.delete(target.runUid)).rejects.toThrow(ArtifactInvalidError);
       await expect(drill.logs.delete(target.runUid)).rejects.toThrow(ArtifactInvalidError);
@@ -222,7 +225,8 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
 
     test("logs are stored with the artifacts, only for their owner, and deleted alone or with the Run", async () => {
       const subject = await make();
-      const [store, theirs] = [subject.open(owner), subject.open({ ...owner, namespace: "other" })];
+      const store = subject.open(owner);
+      const theirs = subject.open({ ...owner, namespace: "other" });
       const { runUid } = target;
       const first = { runUid, attempt: 1 };
       await store.logs.put(first, stream("one"), { maxBytes });

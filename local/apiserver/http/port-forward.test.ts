@@ -179,7 +179,8 @@ test("over TLS the server must be the one that the kubeconfig names", async () =
       random: systemRandom,
       logger: silentLogger,
     });
-  const [trusted, wrong] = [connectWith(tls.cert), connectWith(other.cert)];
+  const trusted = connectWith(tls.cert);
+  const wrong = connectWith(other.cert);
   serve = (socket) => socket.end("hello");
   expect((await buffer(await forwardPort(trusted, pod, 80))).toString()).toBe("hello");
   await expect(forwardPort(wrong, pod, 80)).rejects.toMatchObject({ name: "TransportError" });

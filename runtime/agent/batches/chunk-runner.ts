@@ -33,7 +33,8 @@ interface Succeeded {
 const fullBytes = 4 * 1024 * 1024;
 /** An item is slow if it still runs this long after the chunk has stopped starting items. */
 const slowMs = 1000;
-const [firstRetryMs, maxRetryMs] = [100, 10_000];
+const firstRetryMs = 100;
+const maxRetryMs = 10_000;
 
 /**
  * Runs the items of a chunk until its time slice ends, and then retries the items that failed. Items that it has not started return
@@ -135,7 +136,8 @@ export class ChunkRunner {
   #finish(item: Item, ended: ItemEnd): void {
     const { deps, spec, store, hidden, directories } = this.#context;
     const input = directories?.inputOf(item.index);
-    const [end, attempts] = [input === undefined ? ended : { ...ended, input }, this.#round + 1];
+    const end = input === undefined ? ended : { ...ended, input };
+    const attempts = this.#round + 1;
     this.#hasResult = true;
     const line = store === undefined ? "" : resultLine(item, end, attempts, hidden);
     if (spec.keepFiles && end.error === undefined) this.#awaitingFiles.push({ item, end, attempts });
@@ -175,7 +177,8 @@ export class ChunkRunner {
 
   async #save(held: number[]): Promise<ChunkReport> {
     const { spec, store } = this.#context;
-    const [results, awaitingFiles] = [this.#unsaved, this.#awaitingFiles];
+    const results = this.#unsaved;
+    const awaitingFiles = this.#awaitingFiles;
     [this.#unsaved, this.#awaitingFiles, this.#unsavedBytes] = [new ResultBuffer(), [], 0];
     if (awaitingFiles.length > 0) await this.#keepFiles(awaitingFiles, results);
     const { succeeded, failed, lines } = results.contents();

@@ -61,7 +61,9 @@ async function* pages(store: ArtifactStore, request: CombineRequest): AsyncGener
 
 async function* archive(store: ArtifactStore, request: CombineRequest): AsyncGenerator<Uint8Array> {
   const { tree } = request.limits;
-  const [paths, guard, budget] = [new ClaimedPaths(), new Guard(tree), new PathBudget(maxArtifactPathBytes)];
+  const paths = new ClaimedPaths();
+  const guard = new Guard(tree);
+  const budget = new PathBudget(maxArtifactPathBytes);
   await using reader = new KeptFileReader(store, request.batchUid);
   for await (const page of pages(store, request)) {
     for (const line of page.toString().split("\n").slice(0, -1)) {

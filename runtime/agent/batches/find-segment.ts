@@ -56,7 +56,8 @@ function startsOf({ reader, numbers, attempt: latest, failed }: RecordedSegments
     : Array.from({ length: Math.min(latest, maxStarts) }, (_, at) => (at === 0 ? 1 : latest + 1 - at));
   return Promise.all(
     attempts.map(async (attempt): Promise<readonly [number, number]> => {
-      let [low, high] = [0, numbers.length];
+      let low = 0;
+      let high = numbers.length;
       while (high - low > concurrentReads / attempts.length && !reader.isExhausted) {
         const middle = (low + high) >> 1;
         const header = await reader.header(numbers[middle] ?? 0);

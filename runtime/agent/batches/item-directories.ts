@@ -143,8 +143,10 @@ export class ItemDirectories {
 
   async *#contentsOf(indexes: readonly number[], segment: number, ends: ItemEnd[]): AsyncGenerator<Uint8Array> {
     const { files, root, limits, reveals, sourceLinks } = this.#context;
-    const [itemLimits, what] = [{ ...limits, entries: maxItemEntries }, "the item's directory"];
-    let [position, listBytes] = [0, 0];
+    const itemLimits = { ...limits, entries: maxItemEntries };
+    const what = "the item's directory";
+    let position = 0;
+    let listBytes = 0;
     let sourceCheck: Promise<void> | undefined;
     for (const index of indexes) {
       if (position >= limits.bytes || listBytes >= fullListBytes) return;
@@ -161,7 +163,8 @@ export class ItemDirectories {
           if (type === "Directory" || this.#isUnchangedInput(index, entry)) continue;
           if (reveals(path)) throw new ArtifactInvalidError("the name of a file contains the value of a Secret");
           budget.take(path);
-          const [offset, hash] = [position, createHash("sha256")];
+          const offset = position;
+          const hash = createHash("sha256");
           for await (const bytes of readFile(files, `${root}/${index}/${path}`, what, info.sizeBytes)) {
             hash.update(bytes);
             position += bytes.length;

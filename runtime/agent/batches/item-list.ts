@@ -95,7 +95,9 @@ export async function uploadedItems(
 
 async function findBlocks(opened: OpenedArtifact): Promise<number[]> {
   const offsets = [0];
-  let [position, lineStart, lines] = [0, 0, 0];
+  let position = 0;
+  let lineStart = 0;
+  let lines = 0;
   const checkLength = (end: number) => {
     if (end - lineStart <= maxItemBytes) return;
     throw new ArtifactInvalidError(`line ${lines + 1} is longer than ${maxItemBytes} bytes`);

@@ -154,7 +154,8 @@ export class ItemWorker {
         this.#context.onReady();
         continue;
       }
-      const [item, err] = [this.current, errors[at]];
+      const item = this.current;
+      const err = errors[at];
       const end = err?.note === String(item?.index) && this.#endIn(out);
       if (!end || item === undefined || err === undefined) return this.#killConfused();
       const outputs = end.exitCode !== undefined && out.note.endsWith("o") ? await this.#outputs(item, end) : undefined;

@@ -57,7 +57,9 @@ async function filesIn(
   limits: TreeLimits,
   put: (piece: Buffer) => Promise<UploadRef>,
 ): Promise<List> {
-  const [packer, guard, budget] = [new InputPacker(put), new Guard(limits), new PathBudget(maxArtifactPathBytes)];
+  const packer = new InputPacker(put);
+  const guard = new Guard(limits);
+  const budget = new PathBudget(maxArtifactPathBytes);
   await readTarGz(archive, async (entry, content) => {
     const { path, type, mode, modifiedAt = 0 } = entry;
     guard.admit(entry);

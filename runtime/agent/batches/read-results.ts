@@ -78,7 +78,8 @@ async function readFiles(store: ArtifactStore, uid: string, { segments }: Ledger
   if (!has(segments, segment)) throw new ArtifactInvalidError(`files: the Batch has no segment ${segment}`);
   const opened = await store.open(store.locate(filesTarget(uid, segment)));
   try {
-    const [start, end] = [page * filesPageBytes, Math.min((page + 1) * filesPageBytes, opened.sizeBytes)];
+    const start = page * filesPageBytes;
+    const end = Math.min((page + 1) * filesPageBytes, opened.sizeBytes);
     if (start >= end) throw new ArtifactInvalidError(`files: segment ${segment} has no page ${page}`);
     const data = (await readAll(opened.read(start, end))).toString("base64");
     return { results: "", cursor: "", more: false, done: false, data };
@@ -152,13 +153,15 @@ async function inOrder(source: Source, cursor = "0.0"): Promise<Page> {
   const { ledger, selected, hasEnded, reader } = source;
   const [, digits, packed] = /^(\d{1,9})\.\d{1,9}(?:\.([\d,-]{1,200}))?$/.exec(cursor) ?? [];
   if (digits === undefined) throw badCursor();
-  const [next, searched] = [Number(digits), segmentsInCursor(packed)];
+  const next = Number(digits);
+  const searched = segmentsInCursor(packed);
   const rest = intersect(selected, span(next, unlimited));
   const unfinished = unfinishedOf(ledger);
   const blocked = hasEnded ? unlimited : (intersect(rest, unfinished)[0] ?? unlimited);
   const ready = intersect(subtract(rest, unfinished), span(0, blocked));
   const loaded = new Map<number, ResultRange>();
-  let [results, after] = ["", next];
+  let results = "";
+  let after = next;
   pages: for (const [start, end] of rangesOf(ready)) {
     for (let index = start; index < end; index = after) {
       if (!loaded.has(index)) {

@@ -49,7 +49,8 @@ export class CacheKeeper {
     for (const group of groups) {
       const entries = all.filter((entry) => entry.group === group);
       for (const key of keys) {
-        const [hash, start] = [hashOfKey(key), startOfKey(key)];
+        const hash = hashOfKey(key);
+        const start = startOfKey(key);
         const exact = entries.filter(({ keyHash }) => keyHash === hash);
         for (const entry of [...exact, ...entries.filter(({ keyStart }) => keyStart.startsWith(start))]) {
           const match = await this.#withRecord(entry);

@@ -86,7 +86,8 @@ async function perform(
   transfer: Transfer,
 ): Promise<CacheResponse> {
   const groups = scopes.map((scope) => groupOf(scope, version));
-  const [[own = ""], [key = ""]] = [groups, keys];
+  const [own = ""] = groups;
+  const [key = ""] = keys;
   if (operation === "check") return { ...((await caches.has(own, key)) && { key }), maxBytes: caches.budgetBytes };
   if (operation === "save") {
     const file = await files.openFile(transfer.path);

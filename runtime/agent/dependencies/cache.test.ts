@@ -37,7 +37,8 @@ test("a failed installation leaves no files, and the next Run installs again", a
 
 test("a Run that waits for another Run's installation can be cancelled", async () => {
   const { start } = newPod();
-  const [begun, finish] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const begun = Promise.withResolvers<void>();
+  const finish = Promise.withResolvers<void>();
   const first = start("a", "k", () => {
     begun.resolve();
     return finish.promise;

@@ -38,9 +38,12 @@ const plainUrl = (url: string): string => url.replace(/(?<=\/\/)[^/]*@|\/$/g, ""
 /** Returns the values by `section.key`. A line that is indented further than its key continues the value. */
 function parseSettings(file: string, text: string): Map<string, string> {
   const settings = new Map<string, string>();
-  let [section, key, keyIndent] = ["", "", 0];
+  let section = "";
+  let key = "";
+  let keyIndent = 0;
   for (const [index, raw] of text.split("\n").entries()) {
-    const [line, indent] = [raw.trim(), raw.search(/\S/)];
+    const line = raw.trim();
+    const indent = raw.search(/\S/);
     if (/^($|[#;])/.test(line)) continue;
     const separator = line.search(/[=:]/);
     if (key !== "" && indent > keyIndent) settings.set(key, `${settings.get(key)} ${line}`);

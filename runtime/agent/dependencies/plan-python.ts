@@ -131,7 +131,8 @@ function lockedVersions(file: string, text: string): string[] {
   const document = parse(file, text, parseToml);
   const packages = listOf(at(document, "packages") ?? at(document, "package"));
   return packages.flatMap((entry) => {
-    const [name, version] = [at(entry, "name"), at(entry, "version")];
+    const name = at(entry, "name");
+    const version = at(entry, "version");
     if (typeof name !== "string" || typeof version !== "string") return [];
     // A package has several entries if its version depends on the platform. Poetry may have a marker for each dependency group.
     const marker = at(entry, "marker") ?? at(entry, "markers", "main") ?? at(entry, "markers");

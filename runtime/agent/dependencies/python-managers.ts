@@ -105,7 +105,8 @@ function uv(read: Read): Manager {
 }
 
 function poetry(read: Read): Manager {
-  const [locked, settings] = [read("poetry.lock"), at(read("pyproject.toml"), "tool", "poetry")];
+  const locked = read("poetry.lock");
+  const settings = at(read("pyproject.toml"), "tool", "poetry");
   const sources = pluck(at(locked, "package"), "source");
   const indexes = sources.filter((source) => at(source, "type") === "legacy");
   return {
@@ -122,7 +123,8 @@ function poetry(read: Read): Manager {
 }
 
 function pdm(read: Read): Manager {
-  const [locked, pypi] = [read("pdm.lock"), at(read("pdm.toml"), "pypi")];
+  const locked = read("pdm.lock");
+  const pypi = at(read("pdm.toml"), "pypi");
   const sources = listOf(at(read("pyproject.toml"), "tool", "pdm", "source"));
   return {
     name: "pdm",
@@ -139,7 +141,8 @@ function pdm(read: Read): Manager {
 }
 
 function pipenv(read: Read): Manager {
-  const [locked, settings] = [read("Pipfile.lock"), read("Pipfile")];
+  const locked = read("Pipfile.lock");
+  const settings = read("Pipfile");
   const entries = Object.entries(at(locked, "default") ?? at(settings, "packages") ?? {});
   return {
     name: "pipenv",

@@ -79,7 +79,8 @@ test("the output of a handler that cannot be loaded is in the log when the failu
   });
   // A busy agent reads the output only after it has stopped the worker.
   const stopped = Promise.withResolvers<void>();
-  const [cancel, watch] = [executor.cancel.bind(executor), executor.watch.bind(executor)];
+  const cancel = executor.cancel.bind(executor);
+  const watch = executor.watch.bind(executor);
   executor.cancel = (...args) => cancel(...args).then(stopped.resolve);
   executor.watch = (...args) => stopped.promise.then(() => executor.list()).then(() => watch(...args));
   await expect(service.open()).rejects.toThrow("refused");

@@ -47,7 +47,8 @@ const languages: readonly Language[] = [
  */
 export async function findHandler(files: Files, directory: string, handler: string): Promise<Handler> {
   const cut = handler.lastIndexOf(".");
-  const [module, name] = [handler.slice(0, Math.max(0, cut)), handler.slice(cut + 1)];
+  const module = handler.slice(0, Math.max(0, cut));
+  const name = handler.slice(cut + 1);
   if (module === "" || name === "") {
     throw new HandlerNotFoundError(`mode.function.handler: "${handler}" must have the form module.function`);
   }

@@ -175,7 +175,8 @@ test("a handler that cannot be loaded any more fails the calls that wait for it"
 
 test("a pool that rejects new calls finishes accepted ones, and a closed pool fails them all", async () => {
   const { pool: one, workers } = await pool({ parallelism: 1 });
-  const [first, second] = [reasonOf(one.call(call("a"))), reasonOf(one.call(call("b")))];
+  const first = reasonOf(one.call(call("a")));
+  const second = reasonOf(one.call(call("b")));
   await settle();
   one.refuse("it ends");
   expect(await reasonOf(one.call(call("c")))).toBe("Finalizing");

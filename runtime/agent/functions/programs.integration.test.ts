@@ -44,7 +44,8 @@ function start(command: string, args: readonly string[], env: Record<string, str
 }
 
 async function connected(command: string, args: readonly string[]): Promise<Worker> {
-  const [name, secret] = [randomUUID(), randomUUID()];
+  const name = randomUUID();
+  const secret = randomUUID();
   const expected = port.expect(name, secret);
   start(command, args, { KRUNTIME_WORKER: JSON.stringify({ name, secret, maxAnswerBytes }) });
   return expected.connected;

@@ -13,7 +13,8 @@ test.each([
   const sink = new MemorySink();
   const secrets = secretPatterns(["hunter2-password"]);
   const log = new RunLog({ runUid: "u", attempt: 1, sink, clock: new VirtualClock(), limits, secrets });
-  const [one, other] = [new WorkerOutput(log, 0), new WorkerOutput(log, 0)];
+  const one = new WorkerOutput(log, 0);
+  const other = new WorkerOutput(log, 0);
   await one.write("stdout", Buffer.from(`${before}hunter2-`), 0);
   await other.write("stdout", Buffer.from("other\n"), 0);
   await one.write("stdout", Buffer.from("password\n"), 0);

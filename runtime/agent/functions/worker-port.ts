@@ -95,6 +95,7 @@ export async function listenForWorkers(
 }
 
 function isSame(one: string, other: string): boolean {
-  const [a, b] = [Buffer.from(one), Buffer.from(other)];
+  const a = Buffer.from(one);
+  const b = Buffer.from(other);
   return a.byteLength === b.byteLength && timingSafeEqual(a, b);
 }

@@ -46,7 +46,8 @@ afterAll(async () => {
 
 /** Connects a client. Closing the server's end looks like a broken connection. */
 function socketTo(session: Session): MessageSocket {
-  const [up, down] = [new PassThrough({ objectMode: true }), new PassThrough({ objectMode: true })];
+  const up = new PassThrough({ objectMode: true });
+  const down = new PassThrough({ objectMode: true });
   const end = (input: PassThrough, output: PassThrough): MessageSocket => ({
     protocol: "",
     messages: () => input,
@@ -517,7 +518,8 @@ describe("failures", () => {
 
   test("a call that nobody reads is paused, and aborting it frees the context", async () => {
     const { session } = await ownSession(withoutIPython);
-    const [abort, printed] = [new AbortController(), Promise.withResolvers<void>()];
+    const abort = new AbortController();
+    const printed = Promise.withResolvers<void>();
     const onStdout = () => {
       printed.resolve();
       return new Promise((resolve) => abort.signal.addEventListener("abort", resolve));

@@ -102,7 +102,8 @@ export class FileOperations {
     print: (data: Uint8Array) => Promise<void>,
   ): Promise<SessionResult> {
     const { createWatcher, readWatcher, removeWatcher } = others;
-    const [files, paths] = [this.#files, this.paths];
+    const files = this.#files;
+    const paths = this.paths;
     const input = this.#uploads.get(operation.id)?.bytes() ?? none();
     if (readFile !== undefined) return this.#read(readFile, print, signal);
     if (writeFile !== undefined) return { sizeBytes: await this.#write(writeFile, input) };
@@ -195,7 +196,8 @@ export class FileOperations {
     }
     await files.makeDirectory(to, info.mode | 0o700);
     for (const { name, validName } of await files.list(from, maxDirectoryEntries)) {
-      const [entry, copy] = [`${from}/${name}`, `${to}/${name}`];
+      const entry = `${from}/${name}`;
+      const copy = `${to}/${name}`;
       const target = validName ? await files.readLink(entry) : undefined;
       if (!validName || target?.includes("\uFFFD")) {
         throw new InvalidOperationError(

@@ -83,7 +83,8 @@ export function* changesIn(
   after: FileTree | undefined,
   path = ".",
 ): Generator<FileEvent> {
-  const [old, now] = [before?.children, after?.children];
+  const old = before?.children;
+  const now = after?.children;
   if (old === "dropped" || now === "dropped") {
     if (old !== now) yield { type: "Dropped", path, kind: "Directory" };
     if (after !== undefined && now !== "dropped") yield* droppedIn(after, path);

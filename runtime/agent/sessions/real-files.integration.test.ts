@@ -220,7 +220,8 @@ describe("listing", () => {
 
   test("the directory is read once, and each entry is examined once", async () => {
     sh("cd d; seq 100 299 | xargs touch");
-    const [names, find] = [vi.spyOn(directDisk, "names"), vi.spyOn(directDisk, "find")];
+    const names = vi.spyOn(directDisk, "names");
+    const find = vi.spyOn(directDisk, "find");
     expect((await list("d", 10)).join("\n")).toBe(sh("LC_ALL=C ls d"));
     expect([names.mock.calls.length, find.mock.calls.length]).toEqual([1, 201]);
     vi.restoreAllMocks();

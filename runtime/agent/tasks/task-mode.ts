@@ -30,7 +30,8 @@ export const taskMode: CreateRunMode = (context, attempt) => ({
 
 /** Returns undefined unless the Run asks for caches, and the Runtime keeps them. */
 function cacheServerOf({ deps, pools }: AttemptContext, { run, layout }: Attempt): CacheServerDeps | undefined {
-  const [{ caches }, scopes] = [deps, run.spec.mode?.task?.cache?.scopes];
+  const { caches } = deps;
+  const scopes = run.spec.mode?.task?.cache?.scopes;
   if (scopes === undefined || !caches?.budgetBytes) return undefined;
   return { ...deps, caches, scopes, transfers: pools.transfer, disk: pools.disk, directory: layout.cache };
 }

@@ -22,7 +22,9 @@ export interface Landlock {
 }
 
 // These numbers are the same on x64 and arm64.
-const [SYS_create_ruleset, SYS_add_rule, SYS_restrict_self] = [444, 445, 446];
+const SYS_create_ruleset = 444;
+const SYS_add_rule = 445;
+const SYS_restrict_self = 446;
 const CREATE_RULESET_VERSION = 1;
 const RULE_PATH_BENEATH = 1;
 const SCOPE_SIGNAL = 2n;

@@ -102,7 +102,8 @@ export async function loadThreads(): Promise<Threads> {
       copy(at(slot), template, contextBytes);
       return at(slot);
     });
-    const [requested, completed] = [at(slots), at(slots, semaphoreBytes)];
+    const requested = at(slots);
+    const completed = at(slots, semaphoreBytes);
     for (const semaphore of [requested, completed]) initSemaphore(semaphore, 0, 0);
     return { contexts, requested, completed };
   }

@@ -11,7 +11,8 @@ const mebibyte = 2 ** 20;
 function container() {
   const clock = new VirtualClock();
   const sizes = new Map([1, 2, 3].map((pid) => [pid, 1]));
-  const [killed, notes] = [[] as number[], [] as string[]];
+  const killed = [] as number[];
+  const notes = [] as string[];
   const marksOf = (pid: number) => (pid > 2 ? undefined : { runUid: pid === 1 ? "a" : "b", attempt: 1, executor: "" });
   const entry = (pid: number) => ({ pid, parent: pid === 3 ? 2 : 0, group: pid, session: pid, marks: marksOf(pid) });
   const memory = guardedMemory({

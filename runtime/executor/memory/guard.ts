@@ -24,7 +24,8 @@ export interface GuardWorld {
  * up.
  */
 const fillRate = 4 * 2 ** 20;
-const [soonestMs, latestMs] = [5, 1000];
+const soonestMs = 5;
+const latestMs = 1000;
 /** How long to wait for a killed execution's memory to be released before killing another. */
 const releaseMs = 1000;
 

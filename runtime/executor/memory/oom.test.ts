@@ -5,7 +5,9 @@ import { looksOutOfMemory, oomCounter } from "#runtime/executor/memory/oom.ts";
 
 test("reads the count from either cgroup layout, and it is unknown without one", async () => {
   const directory = await mkdtemp(`${tmpdir()}/oom-`);
-  const [v2, v1, none] = [`${directory}/memory.events`, `${directory}/memory.oom_control`, `${directory}/none`];
+  const v2 = `${directory}/memory.events`;
+  const v1 = `${directory}/memory.oom_control`;
+  const none = `${directory}/none`;
   await writeFile(v2, "low 0\nhigh 0\nmax 12\noom 3\noom_kill 2\noom_group_kill 0\n");
   await writeFile(v1, "oom_kill_disable 0\nunder_oom 0\noom_kill 7\n");
   const count = oomCounter([v2, v1]);

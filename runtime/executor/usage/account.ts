@@ -76,7 +76,8 @@ export class Account {
     };
     const gone = this.processes.filter(({ pid }) => !next.has(pid));
     const lost = [...Map.groupBy(gone, heirOf)].map(([heir, children]): Counters => {
-      const [expected, found] = [total([last.get(heir) ?? zero, ...children]), next.get(heir) ?? zero];
+      const expected = total([last.get(heir) ?? zero, ...children]);
+      const found = next.get(heir) ?? zero;
       const missing = (name: keyof Counters) => Math.max(0, expected[name] - found[name]);
       return { cpuMs: missing("cpuMs"), writtenBytes: missing("writtenBytes") };
     });

@@ -74,7 +74,8 @@ test.for<[string, StorageBudget, string]>([
   ["the container's files", { ...volume, paths: ["/", "/w"] }, "/"],
 ])("only the Run that fills %s is stopped, and not a larger Run or a slow writer", async ([, budget, path]) => {
   const pod = podWith(budget);
-  const [filler, slow] = [pod.start("filler"), pod.start("slow")];
+  const filler = pod.start("filler");
+  const slow = pod.start("slow");
   pod.start("huge")(700);
   await pod.tick(100);
   expect(pod.guard.pressure).toBe("");
@@ -137,7 +138,8 @@ test("deleting old files does not raise a Run's limit", async () => {
 
 test("a fast writer is not blamed for another Run's files in a shared directory", async () => {
   const pod = podWith({ name: "the container's files", paths: ["/"], bytes: 1000 * mib });
-  const [filler, fast] = [pod.start("filler"), pod.start("fast")];
+  const filler = pod.start("filler");
+  const fast = pod.start("fast");
   await pod.tick(250, () => [filler(4, "/"), fast(10)]);
   expect(pod.stopped()).toEqual(["filler DiskPressure"]);
 });

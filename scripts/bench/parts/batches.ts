@@ -92,7 +92,8 @@ export async function batches(
       budget: "150 ms",
     });
 
-    const [before, used] = [await site.writes(), countCpu(site.nameOf)];
+    const before = await site.writes();
+    const used = countCpu(site.nameOf);
     const { rate } = await run(items, command);
     table.add("writes for 100 commands", (100 * ((await site.writes()) - before)) / items, { budget: "under 1" });
     for (const [name, ms] of [...used()].sort()) table.add(`CPU ms for a command, ${name}`, ms / items);
@@ -100,7 +101,8 @@ export async function batches(
     compare("commands/s, against GNU parallel", rate, await gnuParallel(few, slots), "at least 2");
     compare("commands/s, against HyperQueue", rate, await hyperQueue(few, slots));
 
-    const [small, large] = [await run(items, handler), await run(10 * items, handler)];
+    const small = await run(items, handler);
+    const large = await run(10 * items, handler);
     table.add("items/s through a Python handler", large.rate, { budget: "at least 20,000" });
     compare("items/s, against Dask's client.map", large.rate, await dask("map", few, slots), "over 1");
     compare("items/s, against a Dask bag", large.rate, await dask("bag", 10 * items, slots));

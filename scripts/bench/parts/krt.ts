@@ -73,7 +73,8 @@ export async function krtMapFiles(
 ): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   const directory = await tempDirectory(cleanup);
-  const [input, output] = [join(directory, "in"), join(directory, "out")];
+  const input = join(directory, "in");
+  const output = join(directory, "out");
   await mkdir(input);
   for (let n = 0; n < repeats; n++) {
     // The store would skip the upload of content that it already has.

@@ -88,9 +88,11 @@ export async function matrices(site: Site, table: Table, repeats: number): Promi
   const { withRuns, run } = await prepare(site, cleanup);
   for (let n = 0; n < repeats; n++) {
     for (const instances of [25, 250]) {
-      const [name, steps] = [`${instances} instances of 10 steps`, 10 * instances];
+      const name = `${instances} instances of 10 steps`;
+      const steps = 10 * instances;
       const floor = await withRuns((one) => rate(400, 25, one));
-      const [writes, used] = [await site.writes(), countCpu(site.nameOf)];
+      const writes = await site.writes();
+      const used = countCpu(site.nameOf);
       const seen = await run(10, instances);
       const ms = durationOf(seen);
       table.add(`${name}, against plain Runs, steps/s`, (1000 * steps) / ms, { floor, budget: "at least 0.7" });
@@ -119,7 +121,9 @@ export async function hugeRun(site: Site, table: Table): Promise<void> {
   const alone = median(await repeat(9, 1, smallMs));
   const floor = await withRuns((one) => rate(400, 25, one));
   const besideRuns = await withRuns((one) => smallBeside(repeat(800, 25, one), 1000));
-  const [steps, used, huge] = [256 * 30, countCpu(site.nameOf), run(30, 256)];
+  const steps = 256 * 30;
+  const used = countCpu(site.nameOf);
+  const huge = run(30, 256);
   const beside = await smallBeside(huge, 10_000);
   const name = "256 instances of 30 steps";
   table.add(`${name}, against plain Runs, steps/s`, (1000 * steps) / durationOf(await huge), { floor });

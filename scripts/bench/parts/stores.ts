@@ -41,7 +41,8 @@ export async function stores(table: Table, repeats: number, mebibytes: number): 
     );
   for (let n = 0; n < repeats; n++) {
     for (const way of ["put", "get"]) {
-      const [sdk, kruntimes] = [await apart("sdk", way), await apart("store", way)];
+      const sdk = await apart("sdk", way);
+      const kruntimes = await apart("store", way);
       table.add(`S3 ${way} of ${mebibytes} MiB, MiB/s`, kruntimes.rate, { floor: sdk.rate, budget: "at least 0.8" });
       table.add(`S3 ${way} of ${mebibytes} MiB, MB more`, kruntimes.moreMB, { floor: sdk.moreMB, budget: "100 MB" });
     }

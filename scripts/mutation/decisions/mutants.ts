@@ -26,7 +26,8 @@ export async function listMutants(files = globSync(folders.map((folder) => `${fo
     const text = readFileSync(file, "utf8");
     const lines = text.split("\n");
     for (const { location, replacement } of await mutantsOf(file, excludedMutations)) {
-      const [start, end] = [offsetOf(lines, location.start), offsetOf(lines, location.end)];
+      const start = offsetOf(lines, location.start);
+      const end = offsetOf(lines, location.end);
       const change = `\`${excerpt(text.slice(start, end))}\` → \`${excerpt(replacement)}\``;
       let id = `${file} ${lines[location.start.line]?.trim()} ${change}`;
       // Identical lines get different IDs.

@@ -14,7 +14,8 @@ export interface LocalArtifact extends Pick<PackedFolder, "leftOut"> {
 
 /** @throws SourceFolderError if the path is empty or exceeds a limit; the error of the file system if it cannot be read */
 export async function readLocalArtifact(path: string): Promise<LocalArtifact> {
-  const [name, info] = [basename(resolve(path)), await stat(path)];
+  const name = basename(resolve(path));
+  const info = await stat(path);
   if (info.isDirectory()) {
     // Data is often listed in .gitignore.
     const { archive, leftOut } = await packFolder(path, { gitignore: false });

@@ -46,7 +46,8 @@ const wildcard = (segment: string): RegExp =>
 export function findFiles(patterns: readonly string[], outputDir?: string, baseDir?: string): FoundFiles {
   const sizes = new Map<string, number>();
   const skipped = outputDir === undefined ? undefined : resolve(outputDir);
-  let [matches, hidden] = [0, 0];
+  let matches = 0;
+  let hidden = 0;
 
   function add(file: string): void {
     const info = statSync(file);

@@ -32,7 +32,9 @@ function lineOf(value: unknown, index: number): string {
 export function jsonList(values: Iterable<unknown>): ItemList {
   if (typeof values === "string") throw new TypeError("items must be a number or a list, not a string");
   const parts: Buffer[] = [];
-  let [text, count, bytes] = ["", 0, 0];
+  let text = "";
+  let count = 0;
+  let bytes = 0;
   for (const value of values) {
     const line = lineOf(value, count);
     if (++count > maxItems) throw tooMany();

@@ -13,7 +13,8 @@ test("lists the contexts of all existing KUBECONFIG files, or of the specified f
     writeFileSync(path, `contexts: [{name: ${name}, context: {cluster: c}}]`);
     return path;
   };
-  const [one, two] = [file("one"), file("two")];
+  const one = file("one");
+  const two = file("two");
   vi.stubEnv("KUBECONFIG", [one, join(directory, "absent"), "", two, one].join(delimiter));
   expect(contextNames(undefined)).toEqual(["one", "two"]);
   expect(contextNames(two)).toEqual(["two"]);

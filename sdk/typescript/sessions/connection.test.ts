@@ -36,7 +36,8 @@ beforeEach(async () => {
       // A client that retried without a delay would hang the test.
       if (++tries > 1000) throw new Error("too many tries");
       if (refusal !== undefined) throw refusal;
-      const [up, down] = [new PassThrough({ objectMode: true }), new PassThrough({ objectMode: true })];
+      const up = new PassThrough({ objectMode: true });
+      const down = new PassThrough({ objectMode: true });
       cut = (why = new TransportError("cut")) => {
         up.destroy();
         down.destroy(why);

@@ -64,7 +64,8 @@ export class FolderCopy {
     const entries = await files.list(from);
     await session.makeDirectory(to);
     for (const { name, validName } of entries) {
-      const [local, remote] = [join(from, name), remoteJoin(to, name)];
+      const local = join(from, name);
+      const remote = remoteJoin(to, name);
       await this.#visit(local, async () => {
         if (!validName) return skipped(local, notUtf8);
         const kind = await files.kind(local);
@@ -90,7 +91,8 @@ export class FolderCopy {
     const skipsMetadata = entries.some(({ name }) => isRepositoryMetadata(name)) && (await files.list(to)).length > 0;
     const byFoldedName = new Map<string, string>();
     for (const { name, kind, mode, validName } of entries) {
-      const [remote, local] = [remoteJoin(from, name), join(to, name)];
+      const remote = remoteJoin(from, name);
+      const local = join(to, name);
       const folded = foldedName(name);
       const twin = byFoldedName.get(folded);
       // The file system can only be asked about the twin once the twin has been written.

@@ -28,7 +28,8 @@ async function copyFolder(
   if (!(maxBytes >= 0)) throw new RangeError(`maxBytes is ${maxBytes}; use a number of bytes that is 0 or more`);
   signal?.throwIfAborted();
   const problems: CopyProblem[] = [];
-  let [entryCount, sizeBytes] = [0, 0];
+  let entryCount = 0;
+  let sizeBytes = 0;
   const copy = new FolderCopy({
     ...deps,
     report: (problem) => problems.push(problem),

@@ -10,7 +10,9 @@ import type { SessionStatus } from "./opening.ts";
 export function sessionInfoOf(run: Run): SessionInfo {
   const { name, namespace = "", labels = {} } = run.metadata;
   const { phase = "Pending", reason, message, startTime } = run.status ?? {};
-  const [timeoutMs, deadline, done] = [timeoutOf(run.spec), deadlineOf(run), isTerminal(phase)];
+  const timeoutMs = timeoutOf(run.spec);
+  const deadline = deadlineOf(run);
+  const done = isTerminal(phase);
   return {
     name,
     namespace,

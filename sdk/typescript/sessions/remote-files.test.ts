@@ -29,7 +29,8 @@ async function connected() {
     random,
     whyOver: async () => undefined,
     async open() {
-      const [up, down] = [new PassThrough({ objectMode: true }), new PassThrough({ objectMode: true })];
+      const up = new PassThrough({ objectMode: true });
+      const down = new PassThrough({ objectMode: true });
       cut = () => {
         up.destroy();
         down.destroy(new TransportError("cut"));

@@ -52,7 +52,8 @@ export async function listFolder(
   if (!(await stat(root)).isDirectory()) throw new SourceFolderError(`${directory} is not a folder`);
   const files: SourceFile[] = [];
   const leftOut: LeftOut[] = [];
-  let [entries, bytes] = [0, 0];
+  let entries = 0;
+  let bytes = 0;
 
   /** @param parents the real paths of the directories that lead here, ending with the directory to list */
   async function walk(parents: readonly string[], prefix: string, inherited: readonly Rules[]): Promise<void> {

@@ -171,7 +171,8 @@ function addCurrent(
 
 /** The steps of a job run sequentially. */
 function byStart({ object: a }: Child<Run>, { object: b }: Child<Run>): number {
-  const [first, second] = [startOf(a), startOf(b)];
+  const first = startOf(a);
+  const second = startOf(b);
   return first === second ? 0 : first < second ? -1 : 1;
 }
 

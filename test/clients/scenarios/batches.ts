@@ -22,7 +22,8 @@ export const scenarios: Scenarios = {
   },
 
   async "a Batch can be inspected, retried and deleted"({ client, runtime, unique }) {
-    const [name, labels] = [unique("batch"), { group: unique("group") }];
+    const name = unique("batch");
+    const labels = { group: unique("group") };
     await client.submitBatch(3, { runtime, args: ["test", "{}", "!=", "1"], parallelism: 1 }, { name, labels });
     const ended = await client.waitForBatch(name);
     expect(ended).toMatchObject({ phase: "Failed", done: true, completedIndexes: "0,2", failedIndexes: "1" });

@@ -4,7 +4,8 @@ import type { Scenarios } from "../scenario.ts";
 export const sessionScenarios: Scenarios = {
   async "another client finds a session by its labels, joins it, and leaves it open"(context) {
     const { client, connect, open, unique, runtime, admin } = context;
-    const [name, owner] = [unique("lab"), unique("owner")];
+    const name = unique("lab");
+    const owner = unique("owner");
     const labels = { "example.com/owner": owner, stageName: "test" };
     const session = await open({ name, labels });
     expect(session.name).toBe(name);
@@ -66,7 +67,8 @@ export const scenarios: Scenarios = {
   async "a client that stops waiting cancels a session that it opened, but not one that it joined"(context) {
     const { client, open, unique, runtime, admin } = context;
     const spec = { resources: { requests: { absent: 1 } } };
-    const [opened, joined] = [unique("opened"), unique("joined")];
+    const opened = unique("opened");
+    const joined = unique("joined");
     const timedOut = { name: "SessionOpenTimeoutError" };
     await expect(open({ name: opened, spec, openTimeoutSeconds: 0.1 })).rejects.toMatchObject(timedOut);
     expect((await admin.run(opened).wait()).status.phase).toBe("Cancelled");

@@ -9,7 +9,8 @@ export const sessionScenarios: Scenarios = {
   }) {
     const original = await open();
     await original.exec("echo one > file; echo home > ~/file; ln -s ~/file link");
-    const [name, labels] = [unique("snapshot"), { owner: unique("owner") }];
+    const name = unique("snapshot");
+    const labels = { owner: unique("owner") };
     const saved = await original.snapshot({ name, labels, ttlSeconds: 3600 });
     expect(saved).toMatchObject({ name, labels, session: original.name, ttlSeconds: 3600 });
     expect(await client.listSnapshots({ labels })).toEqual([saved]);

@@ -34,7 +34,8 @@ export const scenarios: Scenarios = {
   },
 
   async "a failed task throws only with check, and a key runs it only once"({ client, admin, runtime, unique }) {
-    const [key, spec] = [unique("key"), { runtime, script: "exit 3", timeoutSeconds: 90 }];
+    const key = unique("key");
+    const spec = { runtime, script: "exit 3", timeoutSeconds: 90 };
     const task = await client.runTask(spec, { key });
     expect(task).toMatchObject({ phase: "Failed", done: true, exitCode: 3 });
     await expect(client.runTask(spec, { key, check: true })).rejects.toMatchObject({ name: "TaskFailedError", task });
@@ -48,7 +49,8 @@ export const scenarios: Scenarios = {
   },
 
   async "a task continues after a wait times out, until it is cancelled"({ client, runtime, unique }) {
-    const [name, spec] = [unique("slow"), { runtime, script: "sleep 300" }];
+    const name = unique("slow");
+    const spec = { runtime, script: "sleep 300" };
     expect(await client.submitTask(spec, { name })).toMatchObject({ name, done: false });
     await expect(client.submitTask(spec, { name })).rejects.toMatchObject({ code: 409, reason: "AlreadyExists" });
     await expect(client.waitForTask(name, { timeoutSeconds: 0.05 })).rejects.toMatchObject({
@@ -63,7 +65,8 @@ export const scenarios: Scenarios = {
 
   async "aborting runTask cancels the task"({ client, admin, runtime, unique, canAbort }) {
     if (!canAbort) return;
-    const [name, stop] = [unique("aborted"), new AbortController()];
+    const name = unique("aborted");
+    const stop = new AbortController();
     const running = client.runTask({ runtime, script: "sleep 300" }, { name, signal: stop.signal });
     const aborted = expect(running).rejects.toMatchObject({ name: "AbortError" });
     await vi.waitFor(() => admin.getTask(name), { timeout: 60_000 });

@@ -35,7 +35,9 @@ export const scenarios: Scenarios = {
 
   async "a failed run is retried with another input, and returns its outputs, log and artifacts"(context) {
     const { client, admin, runtime, unique, directory, shell, usesGateway } = context;
-    const [workflow, key, labels] = [unique("build"), unique("key"), { batch: unique("batch") }];
+    const workflow = unique("build");
+    const key = unique("key");
+    const labels = { batch: unique("batch") };
     const run = `echo "size $SIZE"; test "$SIZE" -gt 1; echo "size=$SIZE" >> "$KRUNTIME_OUTPUTS"; echo data > "$KRUNTIME_ARTIFACTS_DIR/a.txt"`;
     const steps = [{ name: "pack", run, env: { SIZE: expression("inputs.size") } }];
     await store(admin, workflow, {
@@ -90,7 +92,8 @@ export const scenarios: Scenarios = {
     const { client, admin, runtime, unique, directory, shell } = context;
     await shell("mkdir data; echo 1,2 > data/a.csv; echo '*.csv' > data/.gitignore; echo K=1 > data/.env; : > empty");
     await shell("echo 'ls -A data' > tool; chmod +x tool");
-    const [inner, outer] = [unique("inner"), unique("outer")];
+    const inner = unique("inner");
+    const outer = unique("outer");
     const inputs = { data: { type: "artifact" }, tool: { type: "artifact" } } as const;
     const artifacts = ["data", "tool"].map((path) => ({ from: `inputs.${path}`, path }));
     const steps = [{ artifacts, run: 'LC_ALL=C ./tool > "$KRUNTIME_ARTIFACTS_DIR/names.txt"' }];
@@ -173,7 +176,8 @@ export const scenarios: Scenarios = {
 
   async "aborting runWorkflow stops the run"({ client, admin, runtime, unique, canAbort }) {
     if (!canAbort) return;
-    const [name, stop] = [unique("aborted"), new AbortController()];
+    const name = unique("aborted");
+    const stop = new AbortController();
     const running = client.runWorkflow(gated(runtime), { name, signal: stop.signal });
     const aborted = expect(running).rejects.toMatchObject({ name: "AbortError" });
     await vi.waitFor(() => admin.getWorkflowRun(name), { timeout: 60_000 });

@@ -117,7 +117,8 @@ export async function round(size: Size): Promise<void> {
     [...(await all(workflowRuns)), ...(await all(runs))].filter(({ status }) => !status?.completionTime);
   await expect.poll(open, patiently).toEqual([]);
 
-  const [ended, workflows] = [await all(runs), await all(workflowRuns)];
+  const ended = await all(runs);
+  const workflows = await all(workflowRuns);
   const pool = await vi.waitFor(() => readyPods(client, namespace, "bash", 2), patiently);
   const places = pool.map(({ metadata: { name } }) => ({ namespace, name }));
   const [one = { namespace, name: "" }] = places;

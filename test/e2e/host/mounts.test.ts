@@ -45,7 +45,8 @@ test.runIf(canMount).each(Object.entries(mounts))(
 test.runIf(canMount).each(["runDirectory", "attemptDirectory"] as const)(
   "does not remove a mount at %s",
   async (directory) => {
-    const [{ files, layout }, other] = [await preparedRun(join(root, "quick")), await preparedRun(join(root, "other"))];
+    const { files, layout } = await preparedRun(join(root, "quick"));
+    const other = await preparedRun(join(root, "other"));
     const before = treeOf(other.root);
     mountBind(other.layout[directory], layout[directory]);
     try {

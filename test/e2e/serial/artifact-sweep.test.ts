@@ -71,7 +71,8 @@ test("sweeps keep the data of Runs, WorkflowRuns and waiting consumers, and dele
   if (made === undefined) throw new Error("the job has made nothing");
   const uidOf = async (job: string) =>
     (await client.of(runs).get(ref(status?.jobs?.[job]?.steps?.[0]?.runName ?? ""))).metadata.uid;
-  const [makeUid, takeUid] = [await uidOf("make"), await uidOf("take")];
+  const makeUid = await uidOf("make");
+  const takeUid = await uidOf("take");
   // This Run never finds capacity, so it stays unfinished and may still read its input.
   await client.of(runs).create(
     bashRun(namespace.name, "waits", "cat in", {

@@ -219,11 +219,9 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 2 * tim
       "--resource=persistentworkspaces.kruntimes.io",
     ]);
     await kubectl(["create", "rolebinding", "manage", "-n", namespace, "--role=manage", "--user=ann"]);
-    const [asAnn, key, save] = [
-      clientAs({ user: "ann" }).of(persistentWorkspaces),
-      { namespace, name: "private" },
-      { spec: { save: true } },
-    ];
+    const asAnn = clientAs({ user: "ann" }).of(persistentWorkspaces);
+    const key = { namespace, name: "private" };
+    const save = { spec: { save: true } };
     await expect.poll(() => asAnn.patch(key, save).catch(String), { timeout: 30_000 }).toMatch(/may not use/);
     await client.of(persistentWorkspaces).patch(key, save);
     const { status } = await until(client, persistentWorkspaces, key, (one) => one.status?.save?.archive !== undefined);

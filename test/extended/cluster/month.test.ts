@@ -158,7 +158,8 @@ test.runIf(ownCluster)("workflows can be left alone for a month of maintenance",
   }
   console.log("Leaving the installation alone");
   await duringScheduledRuns(period);
-  const [earlier, later] = [await meanUsage(), await meanUsage()];
+  const earlier = await meanUsage();
+  const later = await meanUsage();
   console.table({ earlier, later });
   for (const [key, value] of Object.entries(later))
     expect.soft(value, `${key} level off`).toBeLessThanOrEqual(1.15 * (earlier[key] ?? 0) + 2);

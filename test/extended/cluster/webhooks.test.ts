@@ -125,7 +125,8 @@ describe.runIf(ownCluster)("on Kubernetes", { timeout: 900_000 }, () => {
   test("an identity needs the permissions of the author and the agent, and works with kubectl and for an audience", async () => {
     await using own = await testNamespace("identity");
     const namespace = own.name;
-    const [admin, k] = [adminClient(), inNamespace(namespace)];
+    const admin = adminClient();
+    const k = inNamespace(namespace);
     const withAccount = (serviceAccountName: string, where = namespace) =>
       bashRuntime(where, { identity: { serviceAccountName, audiences: ["vault"] } });
     await k("create serviceaccount deployer");
@@ -213,7 +214,8 @@ describe.runIf(ownCluster)("on Kubernetes", { timeout: 900_000 }, () => {
   test("1,000 deliveries that are sent twice while the receivers restart start exactly 1,000 runs", async () => {
     await using own = await testNamespace("deliveries");
     const namespace = own.name;
-    const [secret, k] = [randomUUID(), inNamespace(namespace)];
+    const secret = randomUUID();
+    const k = inNamespace(namespace);
     await k(`create secret generic webhook-secrets --from-literal=count=${secret} --from-literal=unlisted=${secret}`);
     const spec = { ...inlineJobs, inputs: { n: {} }, on: { webhook: { inputs: { n: "${{ body.n }}" } } } };
     for (const name of ["count", "unlisted"])

@@ -38,10 +38,8 @@ test("the permission to use a session is enough to forward a port and to get a U
 
   const path = sessionPath(namespace, "web");
   const as = async (name: string, rule: object) => clientWithToken(await tokenWith(namespace, name, [rule])).transport;
-  const [user, reader] = [
-    await as("user", { ...inSessions, resourceNames: ["web"] }),
-    await as("reader", onRuns("get")),
-  ];
+  const user = await as("user", { ...inSessions, resourceNames: ["web"] });
+  const reader = await as("reader", onRuns("get"));
   const urlRequest = { method: "GET", path: `${path}/ports/8000` } as const;
   await expect(reader.request(urlRequest)).rejects.toMatchObject({ code: 403 });
   await expect(reader.openSocket?.({ path, protocols: [portProtocol] })).rejects.toMatchObject({ code: 403 });

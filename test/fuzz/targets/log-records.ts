@@ -89,7 +89,8 @@ export const recordLines = ({ decode, read }: Records = realRecords) =>
     outcomes: ["a record", "records", "no record"],
     inputs: mutatedText(lines, tokens),
     check(line) {
-      const [wholes, quicks] = [decode(line), read(line)];
+      const wholes = decode(line);
+      const quicks = read(line);
       // The fast decoder is meant for the agent's lines. It may misread others, such as lines with a duplicate member.
       if (!isWritten(wholes, line)) return "no record";
       assert.equal(quicks.length, wholes.length, "what one reader takes, the other takes");

@@ -44,7 +44,8 @@ export const labelSelectors = (parse: ParseLabels = parseLabelSelector) =>
       labels: fc.option(labels, { nil: undefined }),
     }),
     check({ first, second, labels: own }) {
-      const [one, two] = [orRefused(() => parse(first)), orRefused(() => parse(second))];
+      const one = orRefused(() => parse(first));
+      const two = orRefused(() => parse(second));
       const both = [`${first},${second}`, `${second},${first}`].map((text) => orRefused(() => parse(text)));
       // An empty selector matches everything, but is invalid next to a comma.
       if (one === undefined || two === undefined || first.trim() === "" || second.trim() === "") {

@@ -82,7 +82,8 @@ test("a run shows who started it, who approved its gate, and when its job moved"
 });
 
 test("a Retry names the jobs that it repeats, and can continue from the failed step", async () => {
-  const [count, fixed] = [`${world.cluster.directory}/count`, `${world.cluster.directory}/fixed`];
+  const count = `${world.cluster.directory}/count`;
+  const fixed = `${world.cluster.directory}/fixed`;
   const script = `# <b>${expression("run.attempt")}</b>\ntest -e ${fixed}`;
   const load = job([], { name: "prepare", run: `echo once >>${count}` }, { name: "put", run: script });
   await world.cluster.create(

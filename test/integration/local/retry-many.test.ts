@@ -89,7 +89,8 @@ test("300 failed jobs run again, and the Retry has its result after two status w
   const life = new Life(plane);
   await plane.settle();
   counters.reset();
-  const [begun, virtual] = [process.cpuUsage(), plane.clock.now()];
+  const begun = process.cpuUsage();
+  const virtual = plane.clock.now();
   await ask();
   await plane.until(isAnswered);
   const answered = processorMs(begun);

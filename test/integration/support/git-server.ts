@@ -131,7 +131,8 @@ async function makeRepository(
 }
 
 async function makeCertificate(base: string, host: string): Promise<{ key: string; cert: string }> {
-  const [key, cert] = [join(base, "tls.key"), join(base, "tls.crt")];
+  const key = join(base, "tls.key");
+  const cert = join(base, "tls.crt");
   const names = ["-subj", "/CN=git", "-addext", `subjectAltName=IP:${host}`];
   await run("openssl", [
     ...["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"],

@@ -23,7 +23,8 @@ class OperationStage implements Stage {
   constructor(request: SessionOperation) {
     this.request = request;
     const { executor } = this.pod;
-    const [execute, cancel] = [executor.execute.bind(executor), executor.cancel.bind(executor)];
+    const execute = executor.execute.bind(executor);
+    const cancel = executor.cancel.bind(executor);
     executor.execute = async (request) => {
       if (request.operation?.startsWith(id)) await this.gates.pass("execute");
       return execute(request);

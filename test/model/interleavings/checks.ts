@@ -50,7 +50,8 @@ export function checkWrites(before: Objects, writes: readonly Write[]): Violatio
     lastVersion: (kind, name) => named(all(objects, kind), name),
     check: (rule, holds, subject, details) => (holds ? undefined : report(rule, subject, details)),
   } as World;
-  const [workflows, actions] = [workflowRules(world, report), actionRules(world, report)];
+  const workflows = workflowRules(world, report);
+  const actions = actionRules(world, report);
   const rules = [workflows, actions, phaseRules(world, report), resultRules(world)];
   // The rules remember earlier writes, but a state has many pasts. Show them the existing objects instead.
   for (const object of writes.some(dependsOnOthers) ? before : []) {

@@ -112,7 +112,8 @@ export function common(
     "completionTime exactly at an end": has(after, "completionTime") === isEnd,
     "a condition type stands once": new Set(types).size === types.length,
     "a condition keeps its time as long as its status": types.every((type) => {
-      const [old, now] = [condition(before, type), condition(after, type)];
+      const old = condition(before, type);
+      const now = condition(after, type);
       return old?.status !== now?.status || old?.lastTransitionTime === now?.lastTransitionTime;
     }),
     "a message fits its field": String(after.message ?? "").length <= 4096,

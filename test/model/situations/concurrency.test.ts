@@ -101,12 +101,14 @@ const leavesWorkspace =
     if (isDeleted) await cluster.client.of(persistentWorkspaces).delete({ name, namespace });
   };
 
-const [own, holder] = [joins("own", {}), joins("a", holds)];
+const own = joins("own", {});
+const holder = joins("a", holds);
 const older = [member("a", holds)];
 const idle = { unfinished: [], workspaces: [] };
 const workspace = { name: "PersistentWorkspace a", hasOwner: true };
 const queue = Array.from({ length: 100 }, (_, n) => ({ job: `j${100 + n}` }));
-const [job, jobOfOwn] = ["deploy", "job deploy of WorkflowRun own"];
+const job = "deploy";
+const jobOfOwn = "job deploy of WorkflowRun own";
 
 testObservers("concurrency", {
   inputs: observed(concurrencyMachine, groupObservers, {

@@ -62,10 +62,8 @@ export function waitingCases<Event extends { readonly type: string }>(
     ];
   };
   const { bySelection, byFilter, id } = leavingOut(build);
-  const [noNeeds, alone] = [
-    { ...needsDone, needs: [] },
-    { ...ifTrue, dependencies: [] },
-  ];
+  const noNeeds = { ...needsDone, needs: [] };
+  const alone = { ...ifTrue, dependencies: [] };
   // GitHub jobs have additional steps.
   const github = { ...resolved, ...("steps" in resolved && { steps: expect.any(Array) }) };
   return {

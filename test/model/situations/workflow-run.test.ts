@@ -243,7 +243,8 @@ testObservers("workflow-run", {
 test("a timeout counts only while the statechart would accept it", () => {
   const seen = { ...plain, run: timed };
   const status: WorkflowRunStatus = { phase: "Running", startTime: timestamp(1000) };
-  const [early, late] = [reconcileTime(60_999), reconcileTime(61_000)];
+  const early = reconcileTime(60_999);
+  const late = reconcileTime(61_000);
   expect([observeEnding({ ...seen, ...early }, status), early.nextDeadline()]).toEqual([undefined, 61_000]);
   expect(observeEnding({ ...seen, ...late }, status)?.type).toBe("TIME_OUT");
   expect(observeEnding({ ...plain, ...late }, status)).toBeUndefined();

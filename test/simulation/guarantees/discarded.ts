@@ -73,7 +73,8 @@ export function discardedAttemptRules(world: World): Rule {
 
   return {
     start({ request: { runUid, env } }) {
-      const [run, first] = [world.runOf(runUid), firstVariables.get(runUid)];
+      const run = world.runOf(runUid);
+      const first = firstVariables.get(runUid);
       if (run?.spec.mode?.task?.shared === undefined) return;
       if (first === undefined) firstVariables.set(runUid, env);
       else

@@ -53,7 +53,8 @@ export function actionRules(world: World, report: Report): Rule {
     const phase = action?.status?.phase ?? "Pending";
     if (phase !== "Pending")
       report("what is answered is not applied any more", subject, `${description}, and it is ${phase}`);
-    const [workflowRef, verb] = [action && targetOf(action), action?.spec.action];
+    const workflowRef = action && targetOf(action);
+    const verb = action?.spec.action;
     const isMeant = workflowRef?.name === metadata.name && (workflowRef.uid ?? metadata.uid) === metadata.uid;
     if (!isMeant || verb !== record.action) report("an action is applied to its target", subject, description);
   }

@@ -60,7 +60,8 @@ export function withArchiveRules(
   }
 
   function checkAction({ metadata, spec, status }: WorkflowAction, old: WorkflowAction | undefined): void {
-    const [before, uid] = [old?.status?.resultingWorkflow?.uid, status?.resultingWorkflow?.uid];
+    const before = old?.status?.resultingWorkflow?.uid;
+    const uid = status?.resultingWorkflow?.uid;
     const subject = `WorkflowAction ${metadata.name}`;
     if (before !== undefined && before !== uid) report("a Retry creates one run", subject, `${before}, then ${uid}`);
     if (uid !== undefined && status?.phase === "Succeeded" && origins.get(uid) !== spec.workflowRef.uid)

@@ -19,7 +19,8 @@ export function batchRules(report: Report): Rule {
     change({ resource, object, previous }) {
       if (resource !== resourceOf(batches) || previous === undefined) return;
       const [batch, old] = [object, previous] as unknown as [Batch, Batch];
-      const [ledger, completions] = [ledgerOf(batch), completionsOf(listedSpec(batch))];
+      const ledger = ledgerOf(batch);
+      const completions = completionsOf(listedSpec(batch));
       const succeeded = succeededOf(ledger, completions);
       const states = [ledger.pending, ledger.failed, succeeded, ...ledger.chunks.map(({ indexes }) => indexes)];
       const phase = batch.status?.phase;

@@ -47,7 +47,8 @@ export function historyRules(world: World, report: Report): Rule {
   }
 
   function check(kind: string, previous: KubeObject, object: KubeObject): void {
-    const [before, after] = [timelineOf(kind, previous), timelineOf(kind, object)];
+    const before = timelineOf(kind, previous);
+    const after = timelineOf(kind, object);
     if (before === undefined || after === undefined) return;
     const fail = (details: string) =>
       report("the history equals what happened", `${kind} ${object.metadata.name}`, details);

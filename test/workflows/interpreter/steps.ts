@@ -85,7 +85,8 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
     }
     // If a suspension holds only steps that will be skipped, a Stop has nothing to cancel, but the timeout keeps counting.
     if (!canStartWork(run)() && !scope.isCancelled() && specs.slice(index).every(skipIfExcluded)) {
-      const [hadTimedOut, finished] = [isEnding(), summarize()];
+      const hadTimedOut = isEnding();
+      const finished = summarize();
       yield canStartWork(run);
       if (hadTimedOut || !scope.hasTimedOut()) return { ...finished, wasHeld: true };
     }

@@ -23,7 +23,8 @@ const exported =
 
 /** @param mayRequire false if the workflow can start without inputs, as it does for a push */
 export function declaredInputs({ on }: GithubWorkflow, mayRequire: (name: string) => boolean) {
-  const [call, dispatch] = [on.workflow_call?.inputs ?? {}, on.workflow_dispatch?.inputs ?? {}];
+  const call = on.workflow_call?.inputs ?? {};
+  const dispatch = on.workflow_dispatch?.inputs ?? {};
   const triggers = [on.workflow_call, on.workflow_dispatch].filter((trigger) => trigger !== undefined);
   const inputs = Object.entries({ ...call, ...dispatch }).map(([name, written]) => {
     // The declaration must accept the values of both triggers.

@@ -168,7 +168,8 @@ function indented(text: string, { message, pos: [offset] }: YAMLError): string |
 
 /** Resolves all aliases in one pass. The library searches the whole document for each alias. */
 function aliasTargets(root: Node | null): Map<Node, Node | undefined> {
-  const [anchors, targets] = [new Map<string, Node>(), new Map<Node, Node | undefined>()];
+  const anchors = new Map<string, Node>();
+  const targets = new Map<Node, Node | undefined>();
   visit(root, {
     Node(_, node) {
       if (isAlias(node)) targets.set(node, anchors.get(node.source));

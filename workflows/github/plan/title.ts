@@ -22,7 +22,8 @@ export function evaluateTitle(step: GithubStep, contexts: Contexts, envLayers: r
   const written = String(step.name ?? `Run ${String(step.uses ?? step.run).trim()}`).trim();
   if (!/^.*\$\{\{/.test(written)) return undefined;
   const known = withEnv({ ...contexts, runner: { os: "Linux" } }, [...envLayers, step.env]);
-  let [title, from] = ["", 0];
+  let title = "";
+  let from = 0;
   for (const { start, end } of spansOf(written)) {
     if (written.slice(from, start).includes("\n")) break;
     const expression = written.slice(start, end);

@@ -28,7 +28,8 @@ export interface TracingScope extends EvaluationScope {
 export function evaluateText(value: Scalar | undefined, scope: TracingScope): Text {
   if (typeof value !== "string") return trustedText(evaluateString(value, scope));
   const pieces: Piece[] = [];
-  let [from, length] = [0, value.length];
+  let from = 0;
+  let length = value.length;
   for (const { start, end, source } of spansOf(value)) {
     const result = piecesOf(parseSource(source), evaluateSource(source, scope), scope);
     length += stringOf(result).length;

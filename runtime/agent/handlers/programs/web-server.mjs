@@ -60,7 +60,8 @@ export function serve(listeners, directory, { send, fail, memory, maxAnswerBytes
   async function respond({ channel, method, prefix, path, query, headers, client: address }, body) {
     const [client, socket] = socketPair(address);
     const reply = (type, data, head) => send({ type, channel, memory: memory(), ...head }, data);
-    let [isAnswered, isStopped] = [false, false];
+    let isAnswered = false;
+    let isStopped = false;
     let thrown;
     let served;
     let closed;

@@ -12,7 +12,9 @@ app.all("/", express.raw({ type: "*/*", limit: "1mb" }), (req, res) => {
   res.type(req.get("content-type") ?? "text").send(req.body ?? "empty");
 });
 app.get("/echo/:name", (req, res) => {
-  const [tags, cookie, headers] = [req.get("x-tag"), req.get("cookie"), req.rawHeaders.join()];
+  const tags = req.get("x-tag");
+  const cookie = req.get("cookie");
+  const headers = req.rawHeaders.join();
   res.json({ name: req.params.name, query: req.query.q, tags, cookie, headers, started });
 });
 app.get("/login", (req, res) => {

@@ -49,11 +49,9 @@ function availableArtifacts(context: BuiltInContext): AvailableArtifact[] {
 }
 
 function selectNames(context: BuiltInContext, names: readonly string[]): readonly string[] {
-  const [name, pattern, ids] = [
-    context.input("name"),
-    context.input("pattern"),
-    listInput(context, "artifact-ids", /,/),
-  ];
+  const name = context.input("name");
+  const pattern = context.input("pattern");
+  const ids = listInput(context, "artifact-ids", /,/);
   const notFound = (what: string) =>
     new StepError(
       `the artifact ${what} was not found. Check that an earlier step, or a job in needs, uploads the artifact.`,

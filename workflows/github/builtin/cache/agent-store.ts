@@ -13,7 +13,9 @@ const timeoutMinutes = 30;
 export function agentStore(context: BuiltInContext, directory: string, patterns: string): CacheStore {
   const version = versionOf(context, patterns);
   const path = `${directory}/${randomUUID()}`;
-  const [data, request, response] = [`${path}.data`, `${path}.request`, `${path}.response`];
+  const data = `${path}.data`;
+  const request = `${path}.request`;
+  const response = `${path}.response`;
 
   async function send(operation: CacheRequest["operation"], keys: readonly string[]): Promise<CacheResponse> {
     // The response file doubles as the draft of the request.

@@ -72,7 +72,8 @@ export async function pack(
       yield chunk;
     }
   }
-  const [target, options] = [createWriteStream(file, { highWaterMark: chunkSize }), { signal: context.signal }];
+  const target = createWriteStream(file, { highWaterMark: chunkSize });
+  const options = { signal: context.signal };
   if (isCompressed) await pipeline(tar, createZstdCompress({ chunkSize }), limited, target, options);
   else await pipeline(tar, limited, target, options);
   return true;
@@ -164,7 +165,8 @@ export async function parse(
     for await (const chunk of collecting(chunks)) parser.write(chunk as Buffer);
     parser.end();
   };
-  const [source, options] = [createReadStream(file, { highWaterMark: chunkSize }), { signal: context.signal }];
+  const source = createReadStream(file, { highWaterMark: chunkSize });
+  const options = { signal: context.signal };
   if (isCompressed) await pipeline(source, createZstdDecompress({ chunkSize }), consume, options);
   else await pipeline(source, consume, options);
   if (!isComplete) throw new Error("the archive is incomplete");

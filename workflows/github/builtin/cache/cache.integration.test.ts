@@ -3,7 +3,9 @@ import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
 import { shell, TestJob, temporaryDirectory } from "../testing/job.ts";
 
-const [cache, restore, save] = ["actions/cache@v4", "actions/cache/restore@v4", "actions/cache/save@v4"];
+const cache = "actions/cache@v4";
+const restore = "actions/cache/restore@v4";
+const save = "actions/cache/save@v4";
 
 function jobs(env: Record<string, string> = {}) {
   const directory = temporaryDirectory();

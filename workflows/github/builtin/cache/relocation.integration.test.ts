@@ -6,7 +6,8 @@ const python = shell("/", "python3 -c 'import sys; print(sys.executable)'", proc
 /** Saves what the script creates, deletes the first job's files, and restores the entry in a second job. */
 async function transfer(path: string, script: string, prepare = ":") {
   const env = { RUNNER_CACHE: temporaryDirectory() };
-  const [first, job] = [new TestJob(env), new TestJob(env)];
+  const first = new TestJob(env);
+  const job = new TestJob(env);
   first.run(script);
   await first.uses("actions/cache/save@v4", { key: "k", path });
   first.run('rm -rf ~ "$PWD"');

@@ -195,7 +195,8 @@ test("the token is sent to the server and masked, and stays out of the workspace
 test("a commit that was not pushed fails with the advice to push it", async () => {
   const source = clone();
   shell(source, "git commit -q --allow-empty -m unpushed");
-  const [GITHUB_SHA, RUNNER_SOURCE] = [shell(source, "git rev-parse HEAD"), `file://${server}/acme/app`];
+  const GITHUB_SHA = shell(source, "git rev-parse HEAD");
+  const RUNNER_SOURCE = `file://${server}/acme/app`;
   await expect(new TestJob({ RUNNER_SOURCE, GITHUB_SHA }).uses(checkout)).rejects.toThrow(
     `Check that you have pushed the commit ${GITHUB_SHA} to ${RUNNER_SOURCE}.`,
   );

@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import { allowSubstitution, temporaryDirectory, writeFiles } from "../testing/job.ts";
 import { printing, TestRegistry } from "../testing/registry.ts";
 
-const [setupNode, setupPnpm] = ["actions/setup-node@v4", "pnpm/action-setup@v4"];
+const setupNode = "actions/setup-node@v4";
+const setupPnpm = "pnpm/action-setup@v4";
 const machine = { node: printing("v20.1.0"), npm: printing("npm of the machine") };
 
 function publishScript(registry: TestRegistry, name: string, version: string, node = "*", program = name): void {

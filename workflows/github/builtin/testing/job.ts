@@ -55,7 +55,8 @@ export class TestJob {
 
   constructor(env: Readonly<Record<string, string>> = {}) {
     const root = temporaryDirectory();
-    const [workspace, home] = [join(root, "work/app/app"), join(root, "home")];
+    const workspace = join(root, "work/app/app");
+    const home = join(root, "home");
     const job = join(home, ".github");
     const toolCache = env.RUNNER_TOOL_CACHE ?? join(job, "tools");
     this.directories = { workspace, root: join(root, "work"), home, job, temp: join(job, "temp"), toolCache };

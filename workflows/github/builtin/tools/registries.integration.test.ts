@@ -71,7 +71,8 @@ test.each<[string, (registry: TestRegistry) => unknown]>([
 );
 
 test("the user's .npmrc chooses the registry, and its token is not sent to other servers", async () => {
-  const [registry, storage] = [await TestRegistry.start(), await TestRegistry.start()];
+  const registry = await TestRegistry.start();
+  const storage = await TestRegistry.start();
   publish(storage, "2.0.0");
   registry.files.set(`/npm/${name}`, storage.files.get(`/${name}`) ?? "");
   const npmrc = `; comment\n@deno:registry = ${registry.url}/npm\n${registry.url.slice(5)}/npm/:_authToken=\${TOKEN}\n`;

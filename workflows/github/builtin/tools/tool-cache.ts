@@ -32,7 +32,8 @@ export async function installOnce(
 ): Promise<string> {
   const shared = directoryOf(context.directories.toolCache, name, version);
   if (isDirectory(shared)) return shared;
-  let [target, staging] = [shared, ""];
+  let target = shared;
+  let staging = "";
   try {
     staging = stagingFor(target);
   } catch {

@@ -32,7 +32,8 @@ test.each([
 });
 
 test("aliases follow the release schedules", () => {
-  const [june, december] = [new Date("2025-06-01"), new Date("2025-12-01")];
+  const june = new Date("2025-06-01");
+  const december = new Date("2025-12-01");
   const node = ["lts/*", "lts/-1", "lts/Iron", "latest", "lts/unknown"].map((alias) => nodeRange(alias, june));
   expect(node).toEqual(["22", "20", "20", "*", "lts/unknown"]);
   expect(nodeRange("lts/*", december)).toBe("24");

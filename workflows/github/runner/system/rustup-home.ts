@@ -27,7 +27,8 @@ export function createRustupHome(original: string, home: string): void {
   const settings = readFileSync(`${original}/settings.toml`, "utf8").replace(/^auto_self_update\b.*\n?/m, "");
   writeFileSync(`${home}/settings.toml`, `auto_self_update = "disable"\n${settings}`);
   for (const name of existsSync(`${original}/toolchains`) ? readdirSync(`${original}/toolchains`) : []) {
-    const [source, target] = [`${original}/toolchains/${name}`, `${home}/toolchains/${name}`];
+    const source = `${original}/toolchains/${name}`;
+    const target = `${home}/toolchains/${name}`;
     // rustup never changes a custom toolchain, which can be a large build directory.
     if (existsSync(`${source}/lib/rustlib/components`)) linkToolchain(source, target);
     else symlinkSync(source, target);
@@ -54,7 +55,8 @@ function linkToolchain(source: string, target: string): void {
 function linkFiles(source: string, target: string): void {
   mkdirSync(target);
   for (const entry of readdirSync(source, { withFileTypes: true })) {
-    const [from, to] = [`${source}/${entry.name}`, `${target}/${entry.name}`];
+    const from = `${source}/${entry.name}`;
+    const to = `${target}/${entry.name}`;
     if (entry.isDirectory() && !linkedWhole.test(from)) linkFiles(from, to);
     else if (entry.isFile() && copied.test(from)) copyFileSync(from, to);
     else symlinkSync(from, to);

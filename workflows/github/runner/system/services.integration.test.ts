@@ -81,7 +81,9 @@ async function freePort(): Promise<string> {
 }
 
 test("jobs that start a service on the same port at once each get their own service", async () => {
-  const [port, first, second] = [await freePort(), echoJob(), echoJob()];
+  const port = await freePort();
+  const first = echoJob();
+  const second = echoJob();
   const ends = await Promise.all([setUp(first, "echo:old", port), setUp(second, "echo:new", port)]);
   expect([await ask(first, port), await ask(second, port)]).toEqual(["echo:old", "echo:new"]);
   expect(ends.flatMap(({ result }) => result.warnings ?? [])).toEqual([
@@ -90,7 +92,9 @@ test("jobs that start a service on the same port at once each get their own serv
 });
 
 test("a job waits until the job that has its host port has ended", async () => {
-  const [port, first, second] = [await freePort(), echoJob(), echoJob()];
+  const port = await freePort();
+  const first = echoJob();
+  const second = echoJob();
   await setUp(first, "echo:old", `${port}:80`);
   const waiting = setUp(second, "echo:new", `${port}:80`);
   expect(await ask(first, "80")).toBe("echo:old");
@@ -100,7 +104,8 @@ test("a job waits until the job that has its host port has ended", async () => {
 }, 30_000);
 
 test("a job stops waiting only when the other job runs no step, because it might occupy the slot for that step", async () => {
-  const [port, first] = [await freePort(), echoJob()];
+  const port = await freePort();
+  const first = echoJob();
   await setUp(first, "echo", `${port}:80`);
   const step = first.step({ run: "touch ~/started; until [ -e ~/end ]; do sleep 0.05; done" });
   await expect.poll(() => existsSync(`${first.home}/started`), { timeout: 10_000 }).toBe(true);

@@ -87,7 +87,9 @@ class StepRun {
   }
 
   async resume(): Promise<void> {
-    const [job, step, record] = [this.#job, this.#step, this.#record];
+    const job = this.#job;
+    const step = this.#step;
+    const record = this.#record;
     const isInner = this.#context.composite !== undefined;
     if (!record.isUnfinished) {
       if (!isInner || record.outcome !== undefined) return;

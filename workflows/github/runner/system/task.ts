@@ -65,7 +65,8 @@ export async function runTask(
 }
 
 async function commitOutputs(job: Job, signal: AbortSignal): Promise<SelectedOutputs["accepted"]> {
-  const [{ task, contexts }, source] = [job.request, job.inherited.RUNNER_SOURCE];
+  const { task, contexts } = job.request;
+  const source = job.inherited.RUNNER_SOURCE;
   if (task.phase !== "setup" || contexts.github.sha !== "" || !contexts.github.ref || !source) return [];
   return (await import("./latest-commit.ts")).latestCommit(job, source, signal);
 }

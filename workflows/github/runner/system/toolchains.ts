@@ -79,7 +79,8 @@ function inheritPackages(image: string, own: string): void {
     );
   }
   for (const name of readdirSync(`${image}/bin`)) {
-    const [program, target] = [`${image}/bin/${name}`, `${own}/bin/${name}`];
+    const program = `${image}/bin/${name}`;
+    const target = `${own}/bin/${name}`;
     const stats = statSync(program, { throwIfNoEntry: false });
     if (existsSync(target) || !stats?.isFile() || stats.size > 65_536) continue;
     if (/^#!\S*python/.test(readFileSync(program, "utf8"))) writeScript(target, [`${own}/bin/python`, program]);

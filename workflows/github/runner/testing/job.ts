@@ -55,7 +55,9 @@ export function writeFiles(directory: string, files: Readonly<Record<string, str
 export function testJob(options: TestJobOptions = {}): TestJob {
   const root = realpathSync(mkdtempSync(join(tmpdir(), "krt-job-")));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
-  const [workspace, home, artifacts] = [`${root}/workspace`, `${root}/home`, `${root}/artifacts`];
+  const workspace = `${root}/workspace`;
+  const home = `${root}/home`;
+  const artifacts = `${root}/artifacts`;
   for (const directory of [workspace, home, artifacts]) mkdirSync(directory);
   writeFiles(workspace, options.files ?? {});
   let count = 0;
