@@ -143,6 +143,7 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
     reason: "test/integration/web-apps.test.ts deploys a project with these settings",
   },
   { page: "README.md", contains: "npm ci", reason: ".ci/run runs these commands" },
+  { page: "README.md", contains: "examples/revenue", reason: "test/extended/local/revenue.test.ts runs the example" },
   { page: "README.md", contains: "install.sh", reason: "test/extended/cluster/install.test.ts runs these commands" },
   {
     page: "docs/operations/installation.md",
