@@ -358,7 +358,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant("local delete" as const), name: fc.constantFrom("a", "b") }) },
   { weight: 2, arbitrary: fc.record({ do: fc.constant("held deletion" as const), name: fc.constantFrom("a", "b") }) },
   { weight: 4, arbitrary: fc.record({ do: fc.constant("watch event" as const) }) },
-  { weight: 3, arbitrary: fc.record({ do: fc.constant("answer" as const), pick: fc.nat(3) }) },
+  { weight: 3, arbitrary: fc.record({ do: fc.constant("response" as const), pick: fc.nat(3) }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constant("begin list" as const) }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constant("end list" as const) }) },
 );
@@ -392,46 +392,61 @@ test("the cache converges to the server for any order of writes, responses, watc
         else cache.remove(event.object);
       };
 
-      for (const { do: what, ...rest } of steps) {
-        const name = "name" in rest ? rest.name : "a";
-        if (what === "foreign write") write(name);
-        else if (what === "local write") {
+      const remove = (name: string): Thing | undefined => {
+        const object = server.get(name);
+        if (object === undefined) return undefined;
+        server.delete(name);
+        log.push({ type: "del", object: thing(name, String(++version), object.value, object.metadata.uid) });
+        return object;
+      };
+      const actions: Record<(typeof steps)[number]["do"], (name: string, pick: number) => void> = {
+        "foreign write": write,
+        "local write": (name) => {
           const written = write(name);
           answers.push(() => cache.noteWrite(written));
-        } else if (what === "conditional write") {
+        },
+        "conditional write": (name) => {
           const basis = cache.get(`ns/${name}`)?.metadata.resourceVersion;
-          if (basis === undefined || server.get(name)?.metadata.resourceVersion !== basis) continue; // a conflict
+          if (basis === undefined || server.get(name)?.metadata.resourceVersion !== basis) return; // a conflict
           const written = write(name);
           answers.push(() => cache.noteWrite(written, basis));
-        } else if (what === "foreign delete" || what === "local delete") {
-          const object = server.get(name);
-          if (object === undefined) continue;
-          server.delete(name);
-          log.push({ type: "del", object: thing(name, String(++version), object.value, object.metadata.uid) });
-          if (what === "local delete") answers.push(() => cache.noteDelete(object));
-        } else if (what === "held deletion") {
+        },
+        "foreign delete": remove,
+        "local delete": (name) => {
+          const object = remove(name);
+          if (object !== undefined) answers.push(() => cache.noteDelete(object));
+        },
+        "held deletion": (name) => {
           // A finalizer keeps the object, so the deletion creates a new version.
           const object = server.get(name);
-          if (object === undefined) continue;
+          if (object === undefined) return;
           answers.push(() => cache.noteDelete(object));
-          if (object.metadata.deletionTimestamp !== undefined) continue;
+          if (object.metadata.deletionTimestamp !== undefined) return;
           const marked = thing(name, String(++version), object.value, object.metadata.uid);
           marked.metadata.deletionTimestamp = "2026-01-01T00:00:30Z";
           server.set(name, marked);
           log.push({ type: "set", object: marked });
-        } else if (what === "watch event" && list === undefined) watch();
-        else if (what === "answer") {
-          const [answer] = answers.splice("pick" in rest ? rest.pick : 0, 1);
+        },
+        "watch event": () => {
+          if (list === undefined) watch();
+        },
+        response: (_name, pick) => {
+          const [answer] = answers.splice(pick, 1);
           answer?.();
-        } else if (what === "begin list" && list === undefined) {
-          list = { begun: cache.beginList(), objects: [...server.values()], at: log.length };
-        } else if (what === "end list" && list !== undefined) {
+        },
+        "begin list": () => {
+          list ??= { begun: cache.beginList(), objects: [...server.values()], at: log.length };
+        },
+        "end list": () => {
+          if (list === undefined) return;
           for (const object of list.objects) cache.upsertListed(object);
           cache.listed(new Set(list.objects.map(({ metadata }) => `ns/${metadata.name}`)), list.begun);
           watched = Math.max(watched, list.at);
           list = undefined;
-        }
-      }
+        },
+      };
+
+      for (const step of steps) actions[step.do]("name" in step ? step.name : "a", "pick" in step ? step.pick : 0);
       for (const answer of answers) answer();
       while (watched < log.length) watch();
       clock.advance(60_000);

@@ -158,6 +158,14 @@ export function httpTransport(options: HttpTransportOptions): Transport {
     });
   }
 
+  const retryDelayMs = (error: StatusError): number =>
+    (error.retryAfterMs ?? DEFAULT_RETRY_AFTER_MS) * (1 + random.next() / 4);
+
+  function reportWarnings(request: ApiRequest, response: Answer): void {
+    if (request.ignoreWarnings) return;
+    for (const text of warningsIn(response.headers.warning)) options.onWarning?.(text);
+  }
+
   /** Sends the request until it gets a 2xx response or an error that a retry cannot fix. */
   async function answer<A extends Answer>(request: ApiRequest, limit: CallLimit, way: Way<A>): Promise<A> {
     let renew = false;
@@ -167,28 +175,22 @@ export function httpTransport(options: HttpTransportOptions): Transport {
       try {
         response = await send(request, limit, way, renew);
       } catch (error) {
-        if (limit.signal.aborted) throw error;
-        // The server closed a keep-alive connection just as it was reused. Repeating a read is harmless, but a write may have
-        // taken effect.
-        if (request.method === "GET" && isBrokenSocket(error) && !resent) {
-          resent = true;
-          continue;
-        }
-        throw error;
+        if (limit.signal.aborted || resent || !isInterruptedRead(request, error)) throw error;
+        resent = true;
+        continue;
       }
       const { statusCode } = response;
-      if (!request.ignoreWarnings) for (const text of warningsIn(response.headers.warning)) options.onWarning?.(text);
-      if (statusCode >= 200 && statusCode < 300) return response;
+      reportWarnings(request, response);
+      if (isSuccess(statusCode)) return response;
 
-      const header = response.headers["retry-after"];
       const text = await failureText(response);
-      const error = statusError(limit.what, statusCode, text, Array.isArray(header) ? header[0] : header, clock.now());
+      const error = statusError(limit.what, statusCode, text, retryAfterOf(response), clock.now());
       if (statusCode === 401 && !renew) {
         renew = true;
         continue;
       }
       if (!mayBeSentAgain(request, error) || retries++ === MAX_RETRIES) throw error;
-      const pauseMs = (error.retryAfterMs ?? DEFAULT_RETRY_AFTER_MS) * (1 + random.next() / 4);
+      const pauseMs = retryDelayMs(error);
       if (pauseMs >= limit.left()) throw error;
       await sleep(clock, pauseMs, limit.signal);
       if (limit.signal.aborted) throw error;
@@ -362,4 +364,18 @@ function queryOf(request: Pick<ApiRequest, "query">): string {
 function isBrokenSocket(error: unknown): boolean {
   const { code } = error as { code?: unknown };
   return code === "UND_ERR_SOCKET" || code === "ECONNRESET" || code === "EPIPE";
+}
+
+/**
+ * The server may close a keep-alive connection just as it is reused. Repeating a read is harmless, but a write may have
+ * taken effect.
+ */
+const isInterruptedRead = (request: ApiRequest, error: unknown): boolean =>
+  request.method === "GET" && isBrokenSocket(error);
+
+const isSuccess = (statusCode: number): boolean => statusCode >= 200 && statusCode < 300;
+
+function retryAfterOf(response: Answer): string | undefined {
+  const header = response.headers["retry-after"];
+  return Array.isArray(header) ? header[0] : header;
 }

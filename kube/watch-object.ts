@@ -1,4 +1,4 @@
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, WatchEvent } from "#api/meta.ts";
 import type { Client, ObjectRef, ResourceType } from "#kube/resource.ts";
 import { isGone, isTransient, StatusError } from "#kube/transport.ts";
 import { backoff } from "#system/backoff.ts";
@@ -33,10 +33,12 @@ export interface WatchObjectOptions<T> {
 export async function watchObject<T extends KubeObject>(
   resource: ResourceType<T>,
   ref: ObjectRef,
-  { onChange, until, signal }: WatchObjectOptions<T>,
+  options: WatchObjectOptions<T>,
   { client, clock, random }: { readonly client: Client; readonly clock: Clock; readonly random: Random },
 ): Promise<T | undefined> {
   const kind = client.of(resource);
+  const { onChange, until, signal } = options;
+  const description = `${resource.kind} ${ref.name}`;
   let uid: string | undefined;
   let failures = 0;
   while (!signal?.aborted) {
@@ -45,8 +47,7 @@ export async function watchObject<T extends KubeObject>(
     try {
       const first = await kind.get(ref, signal);
       uid ??= first.metadata.uid;
-      if (first.metadata.uid !== uid)
-        throw new DeletedError(`${resource.kind} ${ref.name} was replaced by another one`);
+      if (first.metadata.uid !== uid) throw new DeletedError(`${description} was replaced by another one`);
       onChange?.(first);
       if (until(first)) return first;
       const events = await kind.watch({
@@ -56,17 +57,12 @@ export async function watchObject<T extends KubeObject>(
         signal,
       });
       opened = clock.monotonic();
-      for await (const event of events) {
-        if (event.type === "ERROR") break;
-        if (event.type === "BOOKMARK") continue;
-        if (event.type === "DELETED") throw new DeletedError(`${resource.kind} ${ref.name} was deleted`);
-        onChange?.(event.object);
-        if (until(event.object)) return event.object;
-      }
+      const match = await firstMatch(events, description, options);
+      if (match !== undefined) return match;
     } catch (error) {
       if (signal?.aborted) return undefined;
       if (error instanceof StatusError && error.code === 404 && uid !== undefined) {
-        throw new DeletedError(`${resource.kind} ${ref.name} was deleted`, { cause: error });
+        throw new DeletedError(`${description} was deleted`, { cause: error });
       }
       // A cluster that has responded before may recover. If it never responded, report the error immediately.
       if (uid === undefined || !(isTransient(error) || isGone(error))) throw error;
@@ -75,6 +71,22 @@ export async function watchObject<T extends KubeObject>(
     // Back off after a clean close too, because a proxy may close every watch immediately.
     failures = opened !== undefined && clock.monotonic() - opened >= healthyMs ? 1 : failures + 1;
     await sleep(clock, Math.max(askedMs, backoff(failures, firstPauseMs, longestPauseMs, random)), signal);
+  }
+  return undefined;
+}
+
+/** Returns the first object that meets the condition, or undefined if the watch ends first. */
+async function firstMatch<T extends KubeObject>(
+  events: AsyncIterable<WatchEvent<T>>,
+  description: string,
+  { onChange, until }: WatchObjectOptions<T>,
+): Promise<T | undefined> {
+  for await (const event of events) {
+    if (event.type === "ERROR") break;
+    if (event.type === "BOOKMARK") continue;
+    if (event.type === "DELETED") throw new DeletedError(`${description} was deleted`);
+    onChange?.(event.object);
+    if (until(event.object)) return event.object;
   }
   return undefined;
 }

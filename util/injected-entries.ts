@@ -56,21 +56,27 @@ export function findInjection(
     .map((value) => withoutReturns(value).split("\n").find(Boolean) ?? "")
     .filter((line) => /=|<<|^\//.test(line));
   let comparisons = 0;
+
+  /** Reports whether a value with the lines `parts` begins in line `start` and continues into `entry`. */
+  function continuesInto(entry: EntryLines, previous: EntryLines, parts: readonly string[], start: number): boolean {
+    const distance = entry.first - start;
+    const isInBlock = start > previous.first && start <= previous.last;
+    const isList = !isInBlock && lines[start] === parts[0];
+    if (isList || !lines[start]?.endsWith(parts[0] ?? "")) return false;
+    const hasEnded = distance === parts.length - 1 && parts[distance] === "";
+    const continuations = hasEnded ? adjacent : [parts[distance] ?? ""];
+    if (hasEnded) comparisons += adjacent.length;
+    if (!continuations.some((part) => beginAlike(lines[entry.first] ?? "", part))) return false;
+    comparisons += distance;
+    return parts.slice(1, distance).every((part, offset) => part === lines[start + 1 + offset]);
+  }
+
   for (const [index, entry] of entries.entries()) {
     const previous = entries[index - 1] ?? { first: 0, last: 0 };
     for (const parts of candidates) {
       for (let start = Math.max(previous.first, entry.first - parts.length + 1); start < entry.first; start++) {
         if (++comparisons > maxComparisons) return start;
-        const distance = entry.first - start;
-        const isInBlock = start > previous.first && start <= previous.last;
-        const isList = !isInBlock && lines[start] === parts[0];
-        if (isList || !lines[start]?.endsWith(parts[0] ?? "")) continue;
-        const hasEnded = distance === parts.length - 1 && parts[distance] === "";
-        const continuations = hasEnded ? adjacent : [parts[distance] ?? ""];
-        if (hasEnded) comparisons += adjacent.length;
-        if (!continuations.some((part) => beginAlike(lines[entry.first] ?? "", part))) continue;
-        comparisons += distance;
-        if (parts.slice(1, distance).every((part, offset) => part === lines[start + 1 + offset])) return start;
+        if (continuesInto(entry, previous, parts, start)) return start;
       }
     }
   }

@@ -153,8 +153,9 @@ export function checkArtifactName(name: string): PathViolation | undefined {
 function checkSource(
   from: string,
   jobId: string | undefined,
-  { jobs, graph, artifactInputs = [], artifactOutputsOf }: Sources,
+  sources: Sources,
 ): ParsedReference | { input: string } | PathViolation {
+  const { jobs, graph, artifactInputs = [] } = sources;
   if (from.startsWith("inputs.")) {
     const input = from.slice("inputs.".length);
     if (artifactInputs.includes(input)) return { input };
@@ -191,6 +192,17 @@ function checkSource(
   if (reference.perInstance && jobs[job]?.strategy === undefined) {
     return { message: `job "${job}" has no matrix, so it has no instances`, advice: 'Remove ".instances.*".' };
   }
+  const undeclared = checkDeclaredArtifact(reference, sources);
+  if (undeclared !== undefined) return undeclared;
+  const violation = name === undefined || name.includes("${{") ? undefined : checkArtifactName(name);
+  return violation ?? reference;
+}
+
+/** Checks that a batch job or a called Workflow provides the artifact. Other jobs do not declare their artifacts. */
+function checkDeclaredArtifact(
+  { job, name }: ParsedReference,
+  { jobs, artifactOutputsOf }: Sources,
+): PathViolation | undefined {
   const { uses: called, batch } = jobs[job] ?? {};
   if (batch !== undefined) {
     if (!batch.artifacts) {
@@ -210,8 +222,7 @@ function checkSource(
       };
     }
   }
-  const violation = name === undefined || name.includes("${{") ? undefined : checkArtifactName(name);
-  return violation ?? reference;
+  return undefined;
 }
 
 /**

@@ -178,13 +178,16 @@ function situationOf(gate: Gate, { result, hasOtherFailure, replaced }: Ending):
     if (!gate.guards(name)) return undefined;
     return result === "success" ? "success" : "skipped";
   }
+  const varying = `unknown after ${result}`;
+  function runValue(name: string | undefined): PartialValue | undefined {
+    if (name === "reason" && isUnanswered) return toData(cancelled ? "Stopped" : "Superseded");
+    if (name === "reason" || name === "message") return result === "success" ? toData("") : varying;
+    return name === undefined ? varying : undefined;
+  }
   function valueAt([context, name, field]: readonly string[]): PartialValue | undefined {
-    const varying = `unknown after ${result}`;
-    if (context === "run" && name === "reason" && isUnanswered) return toData(cancelled ? "Stopped" : "Superseded");
-    if (context === "run" && (name === "reason" || name === "message"))
-      return result === "success" ? toData("") : varying;
+    if (context === "run") return runValue(name);
     if (context === "job" && gate.context === "steps" && name === "status") return toData(jobStatus);
-    if (context === "run" || context === "job") return name === undefined ? varying : undefined;
+    if (context === "job") return name === undefined ? varying : undefined;
     if ((context === "jobs" ? "needs" : context) !== gate.context || field === "outputs") return undefined;
     if (name === undefined) return varying;
     const isResult = field === "result" || field === "outcome" || field === "conclusion";

@@ -45,40 +45,55 @@ export async function* readSegment(
   let isSeeking = passed < seq;
   const logPosition = (): LogPosition =>
     logPositionOf(attempt, seq, ends, reached === undefined ? undefined : { pod, position: reached });
+
+  /** Returns the records of a line as a group, if they can be delivered as one entry. */
+  function freshGroupOf(line: LogLine): RecordLine | undefined {
+    const group = grouped && !isSeeking ? RecordLine.together(line.text) : undefined;
+    return group?.attempt === attempt && attempt <= segment.to && isWhollyFresh(group, ends) ? group : undefined;
+  }
+
+  function readGroup(line: LogLine, group: RecordLine): Entry {
+    reached = line.begin ?? reached;
+    const before = logPosition();
+    reached = line.end;
+    seq = group.seq;
+    ends = endsWith(group, ends);
+    return { record: group, fresh: group, logPosition: logPosition(), before };
+  }
+
+  function appendRecords(entries: Entry[], line: LogLine, records: readonly RecordLine[]): void {
+    reached = line.begin ?? reached;
+    for (const [index, record] of records.entries()) {
+      // Resuming within a line rereads the whole line, and `ends` shows what was already delivered.
+      if (index === records.length - 1) reached = line.end;
+      if (record.attempt < from) continue;
+      isSeeking &&= record.attempt === from && record.seq > passed && record.seq <= seq;
+      // The records to skip may never arrive, and a restarted agent counts from 1 again, beginning with a notice.
+      isSeeking &&= !(start.skipped !== undefined && record.seq === 1 && record.stream === "system");
+      passed = record.seq;
+      if (isSeeking) continue;
+      if (record.attempt !== attempt) ends = nothingDelivered;
+      ({ attempt, seq } = record);
+      const fresh = freshOf(record, ends);
+      ends = endsWith(record, ends);
+      entries.push({ record, fresh, logPosition: logPosition() });
+    }
+  }
+
   for await (const { lines, end } of log.forwards(run, position, oldestMs)) {
     const entries: Entry[] = [];
     let beyond = false;
     for (const line of lines) {
       if (entries.length >= batchEntries) yield entries.splice(0);
-      const group = grouped && !isSeeking ? RecordLine.together(line.text) : undefined;
-      if (group?.attempt === attempt && attempt <= segment.to && isWhollyFresh(group, ends)) {
-        reached = line.begin ?? reached;
-        const before = logPosition();
-        reached = line.end;
-        seq = group.seq;
-        ends = endsWith(group, ends);
-        entries.push({ record: group, fresh: group, logPosition: logPosition(), before });
+      const group = freshGroupOf(line);
+      if (group !== undefined) {
+        entries.push(readGroup(line, group));
         continue;
       }
       const records = RecordLine.read(line.text);
       beyond = (records[0]?.attempt ?? 0) > segment.to;
       if (beyond) break;
-      reached = line.begin ?? reached;
-      for (const [index, record] of records.entries()) {
-        // Resuming within a line rereads the whole line, and `ends` shows what was already delivered.
-        if (index === records.length - 1) reached = line.end;
-        if (record.attempt < from) continue;
-        isSeeking &&= record.attempt === from && record.seq > passed && record.seq <= seq;
-        // The records to skip may never arrive, and a restarted agent counts from 1 again, beginning with a notice.
-        isSeeking &&= !(start.skipped !== undefined && record.seq === 1 && record.stream === "system");
-        passed = record.seq;
-        if (isSeeking) continue;
-        if (record.attempt !== attempt) ends = nothingDelivered;
-        ({ attempt, seq } = record);
-        const fresh = freshOf(record, ends);
-        ends = endsWith(record, ends);
-        entries.push({ record, fresh, logPosition: logPosition() });
-      }
+      appendRecords(entries, line, records);
     }
     if (entries.length > 0) yield entries;
     if (beyond) break;
@@ -110,7 +125,7 @@ export async function readTail(
 ): Promise<Tail> {
   const { end, batches } = await log.newest(run, options.oldestMs);
   const pod = podKey(log.podUid);
-  const atEnd = end === undefined ? {} : { at: { pod, position: end } };
+  const atEnd = podPositionField(pod, end);
   const newestFirst: Entry[] = [];
   const known = new Known();
   let last: LogPosition | undefined;
@@ -118,7 +133,7 @@ export async function readTail(
   let beyond = false;
   let ended = 0;
   search: for await (const lines of batches) {
-    for (const { record, line, isLast } of recordsFromEnd(lines)) {
+    for (const { record, position } of recordsFromEnd(lines)) {
       const { attempt, seq } = record;
       if (record.last) ended = Math.max(ended, attempt);
       if (attempt > segment.to) {
@@ -126,8 +141,7 @@ export async function readTail(
         continue;
       }
       if (attempt < segment.from) break search;
-      const position = isLast ? line.end : line.begin;
-      const logPosition = { attempt, seq, ...(position !== undefined && { at: { pod, position } }) };
+      const logPosition = { attempt, seq, ...podPositionField(pod, position) };
       last ??= beyond ? logPosition : { attempt, seq, ...atEnd };
       if (record.last) continue;
       if (newestFirst.length >= options.count || !options.wanted(record)) break search;
@@ -136,21 +150,29 @@ export async function readTail(
     }
   }
   const entries = withEnds(newestFirst.reverse());
-  if (last !== undefined) {
-    const { attempt } = last;
-    const ends = entries.findLast(({ record }) => record.attempt === attempt)?.logPosition.ends;
-    last = { ...last, ...(ends !== undefined && { ends }) };
-  }
+  if (last !== undefined) last = withLatestEnds(last, entries);
   // There is only a later attempt. It is read from the beginning once the Run's status shows which segment it belongs to.
   const none: LogPosition = { attempt: segment.from, seq: 0, ...(!beyond && atEnd) };
   return { entries, logPosition: last ?? none, ended };
 }
 
+const podPositionField = (pod: string, position: string | undefined): Pick<LogPosition, "at"> =>
+  position === undefined ? {} : { at: { pod, position } };
+
+/** Yields the newest record first. Each record has the position from which reading resumes after it. */
 function* recordsFromEnd(lines: readonly LogLine[]) {
   for (const line of lines.toReversed()) {
     const records = RecordLine.read(line.text);
-    for (const record of records.toReversed()) yield { record, line, isLast: record === records.at(-1) };
+    for (const record of records.toReversed()) {
+      yield { record, position: record === records.at(-1) ? line.end : line.begin };
+    }
   }
+}
+
+/** Adds the stream offsets of the newest entry that belongs to the position's attempt. */
+function withLatestEnds(position: LogPosition, entries: readonly Entry[]): LogPosition {
+  const ends = entries.findLast(({ record }) => record.attempt === position.attempt)?.logPosition.ends;
+  return { ...position, ...(ends !== undefined && { ends }) };
 }
 
 /** Adds the delivered stream offsets to each position, as far as the entries reveal them. */

@@ -8,17 +8,60 @@ import type { Draft, DraftMeta, Kind, StoredObject } from "./types.ts";
 
 /** Reads and validates the metav1.ObjectMeta of a request. */
 
-const strings = new Set([
-  "name",
-  "namespace",
-  "generateName",
-  "uid",
-  "resourceVersion",
-  "creationTimestamp",
-  "deletionTimestamp",
+/** Checks the type of a field. Returns the value to store, or undefined if the field is empty. */
+type FieldReader = (value: unknown, path: string, context: string) => unknown;
+
+const readString: FieldReader = (value, path, context) => {
+  if (typeof value !== "string") {
+    throw wrongType(context, value, path, "string");
+  }
+  return value === "" ? undefined : value;
+};
+
+const readInteger: FieldReader = (value, path, context) => {
+  if (!Number.isSafeInteger(value)) {
+    throw wrongType(context, value, path, "int64");
+  }
+  return value;
+};
+
+const readStringMap: FieldReader = (value, path, context) => {
+  if (!isStringMap(value)) {
+    throw wrongType(context, wrongMember(value), path, "string");
+  }
+  return Object.keys(value).length > 0 ? value : undefined;
+};
+
+const readFinalizers: FieldReader = (value, path, context) => {
+  if (!Array.isArray(value) || value.some((item) => typeof item !== "string")) {
+    throw wrongType(context, value, path, "[]string");
+  }
+  return value.length > 0 ? [...new Set(value)] : undefined;
+};
+
+const readOwnerReferences: FieldReader = (value, path, context) => {
+  if (!Array.isArray(value) || !value.every(isOwnerReference)) {
+    throw wrongType(context, value, path, "[]v1.OwnerReference");
+  }
+  return value.length > 0 ? value : undefined;
+};
+
+const fieldReaders: ReadonlyMap<string, FieldReader> = new Map([
+  ["name", readString],
+  ["namespace", readString],
+  ["generateName", readString],
+  ["uid", readString],
+  ["resourceVersion", readString],
+  ["creationTimestamp", readString],
+  ["deletionTimestamp", readString],
+  ["generation", readInteger],
+  ["deletionGracePeriodSeconds", readInteger],
+  ["labels", readStringMap],
+  ["annotations", readStringMap],
+  ["finalizers", readFinalizers],
+  ["ownerReferences", readOwnerReferences],
 ]);
-const numbers = new Set(["generation", "deletionGracePeriodSeconds"]);
-const stringMaps = new Set(["labels", "annotations"]);
+
 /** Accepted from clients but not stored. Field ownership is part of server-side apply, and selfLink is obsolete. */
 const ignored = new Set(["managedFields", "selfLink"]);
 
@@ -34,28 +77,13 @@ export function readMetadata(body: JsonObject, unknown: string[], context: strin
   const meta: JsonObject = {};
   for (const [key, value] of Object.entries(source)) {
     if (value === null || ignored.has(key)) continue;
-    if (strings.has(key)) {
-      if (typeof value !== "string") throw wrongType(context, value, `metadata.${key}`, "string");
-      if (value !== "") meta[key] = value;
-    } else if (numbers.has(key)) {
-      if (!Number.isSafeInteger(value)) throw wrongType(context, value, `metadata.${key}`, "int64");
-      meta[key] = value;
-    } else if (stringMaps.has(key)) {
-      if (!isStringMap(value)) throw wrongType(context, wrongMember(value), `metadata.${key}`, "string");
-      if (Object.keys(value).length > 0) meta[key] = value;
-    } else if (key === "finalizers") {
-      if (!Array.isArray(value) || value.some((item) => typeof item !== "string")) {
-        throw wrongType(context, value, "metadata.finalizers", "[]string");
-      }
-      if (value.length > 0) meta[key] = [...new Set(value)];
-    } else if (key === "ownerReferences") {
-      if (!Array.isArray(value) || !value.every(isOwnerReference)) {
-        throw wrongType(context, value, "metadata.ownerReferences", "[]v1.OwnerReference");
-      }
-      if (value.length > 0) meta[key] = value;
-    } else {
+    const read = fieldReaders.get(key);
+    if (read === undefined) {
       unknown.push(`metadata.${key}`);
+      continue;
     }
+    const field = read(value, `metadata.${key}`, context);
+    if (field !== undefined) meta[key] = field;
   }
   return { name: "", ...meta };
 }

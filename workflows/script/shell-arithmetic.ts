@@ -27,13 +27,18 @@ export function reachesArithmetic(script: string, variable: string): boolean {
       if (!assigned.includes("((") && !isPrinted(before, after)) unchecked.delete(name);
     } else if (unchecked.has(name)) {
       if (isArithmetic(before, after)) return true;
-      if (!/\$\{?$/.test(before) || isPrinted(before, after)) continue;
-      const copy = /(\w+)="?\$\{?$/.exec(before)?.[1];
-      if (copy !== undefined && /^\}?"?(;|\s|$)/.test(after)) unchecked.add(copy);
-      else unchecked.clear(); // any other command might validate the value
+      trackExpansion(unchecked, before, after);
     }
   }
   return false;
+}
+
+/** Updates the set of unchecked variables for a use of one of them, between `before` and `after`. */
+function trackExpansion(unchecked: Set<string>, before: string, after: string): void {
+  if (!/\$\{?$/.test(before) || isPrinted(before, after)) return;
+  const copy = /(\w+)="?\$\{?$/.exec(before)?.[1];
+  if (copy !== undefined && /^\}?"?(;|\s|$)/.test(after)) unchecked.add(copy);
+  else unchecked.clear(); // any other command might validate the value
 }
 
 /** Replaces expressions with a placeholder, and removes comments and the text in single quotes. */

@@ -61,14 +61,7 @@ export class ShellReader extends ShellDocuments {
       else if (char === "#" && list.word === undefined) this.readComment();
       else if (char === "(") this.#readOpening(list);
       else if (char === ")") {
-        this.#finishWord(list);
-        if (!list.closePattern()) {
-          if (opened === undefined || !list.complete)
-            this.lost("this closing parenthesis has no matching opening parenthesis");
-          this.at++;
-          return;
-        }
-        this.at++;
+        if (this.#readClosing(list, opened)) return;
       } else if (char === "<" || char === ">") this.#readRedirection(list);
       else if (char === "&" && this.text[this.at + 1] === ">") {
         this.#finishWord(list);
@@ -80,6 +73,17 @@ export class ShellReader extends ShellDocuments {
     if (opened !== undefined) this.lost("this parenthesis is not closed", opened);
     const [open] = list.documents;
     if (open !== undefined) this.lost(`the here-document is missing its closing line ${open.delimiter}`, open.offset);
+  }
+
+  /** Reads a closing parenthesis. Returns true if it ends the list, and false if it ends a case pattern. */
+  #readClosing(list: ShellList, opened: number | undefined): boolean {
+    this.#finishWord(list);
+    const endsList = !list.closePattern();
+    if (endsList && (opened === undefined || !list.complete)) {
+      this.lost("this closing parenthesis has no matching opening parenthesis");
+    }
+    this.at++;
+    return endsList;
   }
 
   #finishWord(list: ShellList): void {

@@ -97,29 +97,39 @@ function withValue(object: unknown, [key = "", ...rest]: readonly string[], valu
   return { ...old, [name]: rest.length === 0 ? value : withValue(old[name], rest, value) };
 }
 
+/** Determines whether a run counts as a call, and which inputs its trigger has. */
+function triggerOf(
+  { callInputs = {}, dispatchInputs, events = [] }: GithubPlan,
+  hasCaller: boolean,
+  eventName: unknown,
+): { isCall: boolean; hasInput: (name: string) => boolean } {
+  const isCall = hasCaller || eventName === "workflow_call" || dispatchInputs === undefined;
+  // As on GitHub, an event such as a push has no inputs, so the defaults do not apply.
+  const hasInputs =
+    hasCaller || !events.includes(String(eventName)) || /^workflow_(dispatch|call)$/.test(String(eventName));
+  const otherTrigger = isCall ? (dispatchInputs ?? []) : Object.keys(callInputs);
+  const ownTrigger = isCall ? Object.keys(callInputs) : dispatchInputs;
+  return { isCall, hasInput: (name) => hasInputs && (ownTrigger.includes(name) || !otherTrigger.includes(name)) };
+}
+
 function inputsOf(
   run: WorkflowRun,
   values: Inputs,
   workflow: WorkflowPlan,
-  { overrides = {}, callInputs = {}, dispatchInputs, events = [] }: GithubPlan,
+  plan: GithubPlan,
   contexts: { readonly github: Readonly<Record<string, unknown>>; readonly vars: object },
 ): { inputs: Inputs; literalInputs: string[] } {
+  const { overrides = {}, callInputs = {} } = plan;
   const { caller } = run.spec;
   const { event, event_name: eventName } = contexts.github;
   const given = givenInputs(run);
   const fromEvent = caller === undefined && isObject(event) && isObject(event.inputs) ? event.inputs : {};
-  const isCall = caller !== undefined || eventName === "workflow_call" || dispatchInputs === undefined;
-  // As on GitHub, an event such as a push has no inputs, so the defaults do not apply.
-  const hasInputs =
-    caller !== undefined || !events.includes(String(eventName)) || /^workflow_(dispatch|call)$/.test(String(eventName));
-  const otherTrigger = isCall ? (dispatchInputs ?? []) : Object.keys(callInputs);
-  const ownTrigger = isCall ? Object.keys(callInputs) : dispatchInputs;
+  const { isCall, hasInput } = triggerOf(plan, caller !== undefined, eventName);
   const inputs: [string, InputValue][] = [];
   const literalInputs: string[] = [];
   for (const [name, input] of workflow.inputs) {
     const isGiven = Object.hasOwn(given, name);
-    const applies = hasInputs && (ownTrigger.includes(name) || !otherTrigger.includes(name));
-    if (Object.hasOwn(overrides, name) || !(isGiven || applies)) continue;
+    if (Object.hasOwn(overrides, name) || !(isGiven || hasInput(name))) continue;
     const callDefault = isCall && Object.hasOwn(callInputs, name) ? callInputs[name] : undefined;
     const isFromEvent = Object.hasOwn(fromEvent, name);
     const fallback = isFromEvent
